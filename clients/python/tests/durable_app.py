@@ -65,10 +65,12 @@ async def sold_out(_: None, context: DurableContext) -> None:
 async def gated(path: str, context: DurableContext) -> list[str]:
     """Its first step runs until the file `path.go` exists."""
 
-    def hold() -> str:
+    def hold(step: Step) -> str:
         note(path, "hold")
         context.stream("text").write("a")
         while not os.path.exists(f"{path}.go"):
+            if step.stopped.is_set():
+                Path(f"{path}.stopped").touch()
             time.sleep(0.01)
         context.stream("text").write("b")
         return "held"
@@ -152,7 +154,7 @@ def find_type(part: str) -> Any:
 @durable_handler(name="gone" if os.environ.get("BREAKS") == "handler" else "books")
 async def books(booking: Booking, context: DurableContext) -> None:
     token = str(booking.token)
-    await context.step("seat", lambda: token, returns=find_type("step"), undo=lambda was: note(booking.path, was))
+    await context.step("seat", lambda: token, returns=find_type("step"), undo=lambda was: note(booking.path, str(was)))
     try:
         await context.wait_for_signal("wrong", str)
     except ReeveError:

@@ -8,8 +8,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import time
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -23,6 +24,7 @@ from reeve_tasks import (
     RetryAfter,
     Step,
     StepFailedError,
+    UndoStep,
     durable_handler,
     handler,
 )
@@ -126,7 +128,7 @@ async def retries(path: str, context: DurableContext) -> list[object]:
 
 @durable_handler(retries=1, backoff="1ms")
 async def undoes(path: str, context: DurableContext) -> None:
-    await context.step("quote", lambda: price(path), undo=lambda quote: note(path, f"void {quote.amount!r}"))
+    await context.step("quote", lambda: price(path), undo=lambda quote: note(path, f"void {quote and quote.amount!r}"))
     child = await context.submit(double, 4, child_key="child", undo=lambda number: note(path, f"halve {number}"))
     await child.result()
     await context.step("seat", lambda: note(path, "seat"), undo=lambda: note(path, "release"))
@@ -185,8 +187,89 @@ async def cancelled(path: str, context: DurableContext) -> None:
         await context.sleep("wait", "30d")
     except ReeveError as error:
         code = error.code
-        await context.step("notify", lambda: note(path, code))
+        await context.step("notify", lambda: note(path, code), cancellable=False)
         raise
+
+
+@durable_handler
+async def cleans_up_in_vain(path: str, context: DurableContext) -> None:
+    await context.step("paid", lambda: None, undo=lambda: note(path, "refund"))
+    await context.commit()
+    await context.step("ready", lambda: note(path, "ready"))
+    try:
+        await context.sleep("wait", "30d")
+    finally:
+        await context.step("notify", lambda: note(path, "notify"))
+
+
+@durable_handler
+async def commits(path: str, context: DurableContext) -> None:
+    for month in ("may", "june"):
+        await context.step(month, lambda month=month: month, undo=lambda month: note(path, f"refund {month}"))
+        if month == "may":
+            await context.commit()
+    raise ValueError("closed")
+
+
+@durable_handler
+async def falls_back(path: str, context: DurableContext) -> None:
+    def charge(step: Step) -> None:
+        Path(f"{path}.{step.idempotency_key}").touch()
+        raise ConnectionResetError
+
+    def refund(result: None, undo: UndoStep) -> None:
+        note(path, f"refund {result} {Path(f'{path}.{undo.step_key}').exists()}")
+
+    with contextlib.suppress(StepFailedError):
+        await context.step("card", charge, undo=refund)
+    with contextlib.suppress(ReeveError):
+        child = await context.submit(
+            double, -1, child_key="bad", undo=lambda _, undo: note(path, f"void {undo.step_key == child.id}")
+        )
+        await child.result()
+    await context.sleep("wait", LONG)
+    await context.step("invoice", lambda: note(path, "invoice"))
+
+
+@durable_handler
+async def cannot_undo(path: str, context: DurableContext) -> None:
+    with contextlib.suppress(StepFailedError):
+        await context.step("card", lambda: fail(OSError("reset")), undo=lambda: fail(OSError(note(path, "refund"))))
+    await context.step("invoice", lambda: note(path, "invoice"))
+
+
+@durable_handler
+async def outlasts_timeout(path: str, context: DurableContext) -> None:
+    def charge(step: Step) -> str:
+        step.stopped.wait()
+        time.sleep(2.5)  # Longer than the grace period of a step without an undo.
+        return note(path, "charge")
+
+    with contextlib.suppress(StepFailedError):
+        await context.step("card", charge, timeout="50ms", undo=lambda paid: note(path, f"refund {paid}"))
+
+
+@durable_handler
+async def races(path: str, context: DurableContext) -> list[object]:
+    began = await context.now()
+    late = context.wait_for_signal("late", until=began + timedelta(seconds=6))
+    found: list[object] = [await context.race([context.step("work", lambda: 7), late])]
+    found.append(await context.race([late, context.sleep("short", "10ms"), context.sleep("lost", "1s")]))
+    # A replay must not deliver the end of the lost sleep before this call.
+    note(f"{path}.times", str(await context.now()))
+    found += [await late, await context.now() >= began + timedelta(seconds=6)]
+    child = await context.submit(double, 2, child_key="child", repeatable=True)
+    found.append(await context.race([child, context.sleep("patience", "1d")]))
+    paid = await context.race([context.sleep("month", "30d"), context.wait_for_signal("paid", Decimal)])
+    return [*found, paid and repr(paid.payload), len(set(read_effects(Path(f"{path}.times"))))]
+
+
+@durable_handler(retries=1, backoff="1ms")
+async def skips_refund(path: str, context: DurableContext) -> None:
+    if context.retries_left > 0:
+        await context.step("refund", lambda: note(path, "refund"))
+        raise RuntimeError("passing")
+    await context.step("ship", lambda: note(path, "ship"))
 
 
 @durable_handler(retries=1, backoff="1ms")
@@ -277,7 +360,7 @@ SCENARIOS = [
     ),
     Scenario(
         undoes,
-        ["price", "seat", "pay", "pay", "release", "halve 8", "void Decimal('9.90')"],
+        ["price", "seat", "pay", "pay", "refund", "release", "halve 8", "void Decimal('9.90')"],
         error="step_failed",
         message='Step "pay" failed: pay',
     ),
@@ -286,6 +369,13 @@ SCENARIOS = [
     Scenario(loops, ["round"] * 3, 3, steps={"count": "succeeded"}),
     Scenario(defers, ["before", "call", "call"], 1),
     Scenario(cancelled, ["ready", "aborted", "release 12A"], error="cancelled", cancels_after="ready"),
+    Scenario(cleans_up_in_vain, ["ready"], error="cancelled", message="did not run afterwards", cancels_after="ready"),
+    Scenario(commits, ["refund june"], error="handler_failed"),
+    Scenario(falls_back, ["refund None True", "void True", "invoice"]),
+    Scenario(cannot_undo, ["refund"], error="step_failed"),
+    Scenario(outlasts_timeout, ["charge", "refund charge"]),
+    Scenario(races, [], [7, None, None, True, 4, "Decimal('9')", 1], signals=[("paid", "9")]),
+    Scenario(skips_refund, ["refund"], error="step_changed", message="refund"),
     Scenario(throws_once, ["once"], 0),
     Scenario(gathers, ["release"], error="step_invalid", message="context.all("),
     Scenario(nests, [], error="step_nested", message="'outer'"),

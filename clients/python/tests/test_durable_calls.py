@@ -19,6 +19,7 @@ import pytest
 
 from reeve_tasks import RetryAfter
 from reeve_tasks._calls.exchange import OPEN_BYTES_MAX, Exchange
+from reeve_tasks._durable import tries
 from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.tries import Try, Work
@@ -106,7 +107,7 @@ def test_find_result_type_follows_a_lambda_only_to_its_outermost_call() -> None:
     assert find_result_type(lambda: [shop.total(1)]) is Any
     assert find_result_type(lambda: shop.total(len(str(shop)) if shop else 2)) is Decimal
     assert find_result_type(lambda: shop.total(count=sum([one for one in (1, 2) if shop]))) is Decimal
-    assert find_result_type(lambda: Decimal(*[1])) is Decimal
+    assert find_result_type(lambda: Decimal(*(1,))) is Decimal
     assert find_result_type(lambda: Decimal(1) or str(1)) is Any
     assert find_result_type(lambda: Decimal(1) + Decimal(2)) is Any
     assert find_result_type(lambda: Decimal(1).sqrt()) is Any
@@ -227,6 +228,35 @@ def test_a_stopped_coroutine_ends_only_with_the_thread_that_it_has_awaited(reaso
     with contextlib.closing(HandlerLoop()) as loop:
         loop.wait(run, stop_step())
     assert ["end" if "end" in one else one["type"] for one in posted] == ["begin", "try", "charge", "end"]
+
+
+@pytest.mark.parametrize("has_patience", [True, False])
+def test_an_undo_does_not_overtake_the_thread_of_an_earlier_attempt(
+    has_patience: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(tries, "UNDO_WAIT_SECONDS", 30 if has_patience else 0)
+    posted: list[dict[str, Any]] = []
+    link: Any = SimpleNamespace(post=posted.append)
+    may_charge, effects = threading.Event(), list[str]()
+
+    async def refund() -> None:
+        effects.append("refund")
+
+    work = Work("pay", Any, lambda: may_charge.wait(30) and effects.append("charge"), refund)
+    undo = {"id": "1 undo", "idempotencyKey": "other", "attempt": 1, "undo": {"stepKey": "key"}}
+
+    async def undo_beside_step() -> None:
+        running = [asyncio.ensure_future(Try(request, work, Run({}, link)).run()) for request in (REQUEST, undo)]
+        for _ in range(10):
+            await asyncio.sleep(0)
+        if not has_patience:
+            await running[1]
+        may_charge.set()
+        await asyncio.wait(running)
+
+    asyncio.run(undo_beside_step())
+    assert effects == (["charge", "refund"] if has_patience else ["charge"])
+    assert any("error" in one.get("end", ()) for one in posted) is not has_patience
 
 
 EXIT_DURING_STEP = """

@@ -19,7 +19,7 @@ from typing import Any
 import pytest
 
 import reeve_tasks
-from reeve_tasks import Chunk, Reeve, Reset, Task
+from reeve_tasks import Chunk, Reeve, ReeveError, Reset, Task
 
 from . import durable_app as app
 from .cluster import Cluster, Console, eventually, find_free_port
@@ -69,8 +69,8 @@ def test_scenarios(cluster: Cluster, reeve: Reeve, tmp_path: Path, flags: tuple[
     worker = start_worker(cluster, QUEUE, *flags, module="durable_scenarios")
     tasks = [reeve.submit(one.handler, str(tmp_path / one.handler.name), queue=QUEUE) for one in SCENARIOS]
     for scenario, task in zip(SCENARIOS, tasks, strict=True):
-        for signal in scenario.signals:
-            task.send_signal(*signal)
+        for number, signal in enumerate(scenario.signals):
+            task.send_signal(*signal, id=str(number))
         if effect := scenario.cancels_after:
             path = tmp_path / scenario.handler.name
             eventually(lambda task=task: len(read_steps(cluster, task)) == 3, f"{path} sleeps after {effect}")
@@ -260,9 +260,11 @@ def test_hands_over_in_the_middle_of_a_step(cluster: Cluster, reeve: Reeve, tmp_
         start_worker(cluster, queue)
     console.restart()
     if then == "cancel":
-        assert task.finished(WAIT)["outcome"] == "cancelled"
+        eventually(Path(f"{path}.stopped").exists, "the step is asked to stop")
     Path(f"{path}.go").touch()
-    if then != "cancel":
+    if then == "cancel":
+        assert task.finished(WAIT)["outcome"] == "cancelled"
+    else:
         assert (task.result(WAIT), read_text(task)) == (["held", "next"], ["a", "b"])
     assert read_effects(path) == ["hold", "undo" if then == "cancel" else "next"]
     assert cluster.cli("tasks", "logs", task.id).count("has moved to another console") == 1
@@ -276,7 +278,13 @@ def test_a_manual_retry_resumes(cluster: Cluster, reeve: Reeve, tmp_path: Path) 
     task = reeve.submit(app.repairable, str(tmp_path / "effects"), queue=app.STABLE_QUEUE)
     assert task.finished(WAIT)["error"]["cause"]["name"] == "ZeroDivisionError"
     (tmp_path / "effects.go").touch()
-    cluster.cli("tasks", "retry", task.id)
+    with pytest.raises(ReeveError) as refused:
+        task.retry()
+    error = refused.value
+    assert (error.code, error.reason) == ("retry_refused", "work_in_place")
+    assert [call["name"] for call in error.in_place or ()] == ["mail"]
+    assert [call["name"] for call in task.retry(keep=True, dry_run=True)["kept"]][:1] == ["mail"]
+    task.retry(keep=True)
     assert task.result(WAIT) == "pay"
     assert read_effects(tmp_path / "effects") == ["seat", "mail", "release", "seat", "pay"]
 

@@ -155,10 +155,10 @@ def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
     assert raised.value.code == "task_not_finished"
     task.cancel()
     task.finished()
-    with pytest.raises(ReeveError, match="--repeat-caught"):
+    with pytest.raises(ReeveError, match="cannot be combined"):
         task.retry(fresh=True, repeat_caught=True)
     retried = task.retry(fresh=True)
-    assert (retried["taskId"], retried["cleanUps"]) == (task.id, [])
+    assert (retried["taskId"], retried["discard"]) == (task.id, [])
     task.send_signal("approve", 3)
     assert task.result() == 3
 

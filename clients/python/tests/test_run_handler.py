@@ -18,7 +18,7 @@ from .durable_scenarios import SCENARIOS, WRITES_LOG, Scenario, double, read_eff
 def test_matches_the_engine(scenario: Scenario, tmp_path: Path) -> None:
     options: dict[str, Any] = {"children": {double: double}}
     if scenario.signals:
-        options["signals"] = [ScriptedSignal(*signal) for signal in scenario.signals]
+        options["signals"] = [ScriptedSignal(*one, id=str(number)) for number, one in enumerate(scenario.signals)]
     if scenario.cancels_after:
         options["cancel_after"] = "1h"
     run = run_handler(scenario.handler, str(tmp_path / "effects"), **options)
@@ -151,18 +151,60 @@ def test_continues_a_task_on_new_code() -> None:
     assert ran == ["charge", "taxed"]
 
 
-def test_takes_an_added_step_before_a_recorded_one_for_no_progress() -> None:
-    @durable_handler
-    async def before(_: None, context: DurableContext) -> None:
-        await context.step("charge", lambda: None)
+def test_holds_a_task_whose_step_was_renamed() -> None:
+    def define(name: str, **options: Any) -> Any:
+        @durable_handler
+        async def order(_: None, context: DurableContext) -> None:
+            await context.step(name, lambda: None, **options)
+            await context.sleep("delivery", "3d")
 
-    @durable_handler
-    async def after(_: None, context: DurableContext) -> bool:
-        await context.step("audit", lambda: None)
-        await context.step("charge", lambda: None)
-        return await context.changed("dispatch")
+        return order
 
-    assert run_handler(after, steps=run_handler(before).steps).result is False
+    with pytest.raises(AssertionError, match="without the recorded 'charge'"):
+        run_handler(define("pay"), steps=run_handler(define("charge"), stop_after="1d").steps)
+    steps = run_handler(define("read", repeatable=True), stop_after="1d").steps
+    assert run_handler(define("look"), steps=steps).outcome == "succeeded"
+
+
+@durable_handler
+async def crawl(pages: int, context: DurableContext) -> int:
+    stop, began = context.wait_for_signal("stop", keep_open=True), await context.now()
+    for page in range(pages):
+        if await context.race([stop, context.step(f"fetch {page}", lambda: None)]):
+            break
+        await context.sleep(f"pause {page}", "1m")
+    return (await context.now() - began).seconds
+
+
+def test_races_one_wait_in_a_loop_on_the_virtual_clock() -> None:
+    assert run_handler(crawl, 5, signals=[ScriptedSignal("stop", after="90s")]).result == 120
+    assert [run_handler(crawl, pages).result for pages in (0, 5)] == [0, 300]
+    assert run_handler(crawl, 5, steps=run_handler(crawl, 5, stop_after="150s").steps).result == 300
+    assert run_handler(crawl, 5, cancel_after="90s").outcome == "cancelled"
+
+
+@pytest.mark.parametrize(
+    ("signals", "paid", "rejected"),
+    [
+        ([ScriptedSignal("yes"), ScriptedSignal("yes", after="2h")], [10], 1),
+        ([ScriptedSignal("no", after="1m"), ScriptedSignal("yes", after="1m")], [], 1),
+        ([ScriptedSignal("yes", after="1441m")], [], 1),
+        ([ScriptedSignal("yes", id="a"), ScriptedSignal("yes", id="b")], [10, 5000], 0),
+        ([ScriptedSignal("yes", id="a"), ScriptedSignal("yes", id="a")], [10], 0),
+    ],
+)
+def test_a_signal_answers_one_request(signals: list[ScriptedSignal], paid: list[int], rejected: int) -> None:
+    @durable_handler
+    async def pay_out(_: None, context: DurableContext) -> list[int]:
+        approved: list[int] = []
+        for amount in (10, 5000):
+            decision = await context.wait_for_signal(f"review {amount}", signals=["yes", "no"], timeout="1d")
+            approved += [amount] if decision and decision.name == "yes" else []
+            await context.sleep(f"pause {amount}", "1h")
+        return approved
+
+    run = run_handler(pay_out, signals=signals)
+    assert (run.result, len(run.rejected_signals)) == (paid, rejected)
 
 
 def test_logs_a_resumption_as_the_same_attempt(caplog: pytest.LogCaptureFixture) -> None:

@@ -9,9 +9,14 @@ const name = z.unknown().describe('Identifies the call on every replay.');
 const options = z.record(z.string(), z.unknown()).optional().describe('The options of the call, as in the SDK.');
 const child = z.string().describe('From the answer to the submit.');
 
+const inAll = z
+  .literal(true)
+  .optional()
+  .describe('It begins with the next `all` or `race`, and gets no answer of its own.');
+
 const work = {
   undo: z.literal(true).optional().describe('The worker has a function that reverses it.'),
-  inAll: z.literal(true).optional().describe('It begins with the next `all`, and gets no answer of its own.'),
+  inAll,
 };
 
 const write = z
@@ -45,8 +50,11 @@ const call = z
       name,
       duration: z.unknown().optional(),
       until: z.unknown().optional(),
+      inAll,
     }),
-    z.strictObject({ id, do: z.enum(['signal', 'changed']), name, options }),
+    z.strictObject({ id, do: z.literal('signal'), name, options, inAll }),
+    z.strictObject({ id, do: z.literal('changed'), name, options }),
+    z.strictObject({ id, do: z.enum(['commit', 'now']) }),
     z.strictObject({
       id,
       do: z.literal('submit'),
@@ -54,6 +62,7 @@ const call = z
       childKey: z.string().optional(),
       nth: z.int().min(1).optional().describe("Identifies a plain handler's child that has no key."),
       detach: z.boolean().optional(),
+      repeatable: z.boolean().optional(),
       trace: z.strictObject({ traceparent: z.string(), tracestate: z.string().exactOptional() }).optional(),
       ...work,
     }),
@@ -70,7 +79,7 @@ const call = z
         })
         .optional(),
     }),
-    z.strictObject({ id, do: z.literal('all'), items: z.array(z.union([z.int(), child])) }),
+    z.strictObject({ id, do: z.enum(['all', 'race']), items: z.array(z.union([z.int(), child])) }),
     z.strictObject({ id, do: z.literal('write'), write }),
     z.strictObject({ id, do: z.literal('payload'), changes: z.unknown().optional() }),
     z.strictObject({
@@ -135,7 +144,10 @@ export const exchangeAnswer = z
           attempt: z.int(),
           idempotencyKey: z.string(),
           timeoutMs: z.number().optional().describe('Stop the function after this long, and report `timedOut`.'),
-          undo: z.object({ result: z.unknown().optional() }).optional().describe('Run the undo of the call.'),
+          undo: z
+            .object({ result: z.unknown().optional(), stepKey: z.string() })
+            .optional()
+            .describe('Run the undo of the call.'),
           stop: z.enum(['timed_out', 'cancelled']).optional(),
         }),
       )

@@ -7,7 +7,7 @@ from ._definitions import Handler, durable_handler, handler
 from ._durable.calls import Call, DurableChild
 from ._durable.context import DurableContext, ReceivedSignal, StepOptions, StepStream
 from ._durable.ends import Suspended
-from ._durable.tries import Step
+from ._durable.tries import Step, UndoStep
 from ._durations import Duration
 from ._errors import ReeveError
 from ._failures import DoNotRetry, RetryAfter
@@ -69,6 +69,7 @@ __all__ = [
     "TaskEvent",
     "TaskOptions",
     "TaskRequest",
+    "UndoStep",
     "Unique",
     "Waits",
     "Worker",

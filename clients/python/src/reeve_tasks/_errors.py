@@ -24,6 +24,7 @@ class ReeveError(Exception):
         index: int | None = None,
         retry_after: float | None = None,
         outcome_unknown: bool = False,
+        in_place: list[dict[str, Any]] | None = None,
     ) -> None:
         super().__init__(code, message)
         self.code = code
@@ -32,7 +33,7 @@ class ReeveError(Exception):
         self.advice = advice
         """How to fix the problem."""
         self.reason = reason
-        """The underlying code of `refused`, such as `not_allowed`."""
+        """The underlying code of `refused`, such as `not_allowed`, or of `retry_refused`, such as `work_in_place`."""
         self.task_id = task_id
         self.status = status
         """The final status of the task, as the HTTP API returns it."""
@@ -42,6 +43,8 @@ class ReeveError(Exception):
         """The number of seconds after which the same request can succeed."""
         self.outcome_unknown = outcome_unknown
         """Whether a write may have taken effect. Repeat a submit with `id=error.task_id`."""
+        self.in_place = in_place
+        """The calls for which a retry was refused, each with `taskId`, `name`, `kind` and `state`."""
 
     def __str__(self) -> str:
         return f"{self.message} {self.advice}" if self.advice else self.message

@@ -203,8 +203,7 @@ class Exchange:
         if self._awaited.pop(number, None) is None:
             return False
         if self.is_durable:
-            # A durable handler's answer means that the outcomes of all tries are recorded. No undo try is lost, because
-            # undos begin only after the last answer.
+            # A durable handler's answer means that the outcomes of all tries are recorded.
             self._tries.clear()
         else:
             del self._kept[number]

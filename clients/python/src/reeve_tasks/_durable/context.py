@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import json
 import types
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
 
 from .._calls.wire import to_submit
@@ -25,7 +24,7 @@ from .._worker.outcome import serialize
 from .._worker.run import Run
 from .calls import Call, Calls, DurableChild
 from .results import find_result_type
-from .tries import Step, Work, current_try
+from .tries import Step, UndoStep, Work, current_try
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -33,11 +32,9 @@ if TYPE_CHECKING:
 P = TypeVar("P")
 T = TypeVar("T")
 
-LENDING_SLEEP_MS = 2_000
-"""A task stays on its worker for this long before it is suspended. During a longer sleep, other tasks use its slot."""
 REFUSAL_NAME_LENGTH_MAX = 180
 
-_Undo: TypeAlias = Callable[[], object] | Callable[[T], object] | Callable[[T, Step], object]
+_Undo: TypeAlias = Callable[[], object] | Callable[[T | None], object] | Callable[[T | None, UndoStep], object]
 
 
 class StepOptions(TypedDict, total=False):
@@ -48,6 +45,7 @@ class StepOptions(TypedDict, total=False):
     backoff_max: Duration | None
     timeout: Duration | None
     cancellable: bool | None
+    repeatable: bool | None
     keys: Sequence[str] | None
     cost: float | Mapping[str, float] | None
 
@@ -90,7 +88,7 @@ class StepStream:
 
 
 class DurableContext(TaskContext):
-    """The second argument of a durable handler. One call may be open at a time; `all` runs several."""
+    """The second argument of a durable handler. One call may be open at a time; `all` and `race` run several."""
 
     def __init__(self, run: Run, calls: Calls, handler: Handler[Any, Any]) -> None:
         super().__init__(run)
@@ -141,8 +139,8 @@ class DurableContext(TaskContext):
         """Runs a function and records its result. A replay returns that result without running the function.
 
         The result is restored as `returns`, which defaults to the annotation of the function, or of the one that a
-        lambda calls. Without a type it must be plain JSON. If the task fails or is cancelled, `undo` gets the result.
-        Raises `StepFailedError` after the last retry.
+        lambda calls. Without a type it must be plain JSON. Raises `StepFailedError` after the last retry.
+        If the step or the task fails, or the task is cancelled, `undo` gets the result, or None if there is none.
         """
         subject = f"step({quote(name)})"
         with self._checking(subject, name):
@@ -154,37 +152,64 @@ class DurableContext(TaskContext):
             request = {"do": "step", "name": name, **without_none(options=_to_step_options(options) or None)}
             return self._create(subject, request, Work(name, result_type, function, undo))
 
-    async def sleep(self, name: str, duration: Duration) -> None:
+    def sleep(self, name: str, duration: Duration) -> Call[None]:
         """Waits for up to a year, without occupying a worker."""
         subject = f"sleep({quote(name)})"
         with self._checking(subject, name):
             ms = to_ms(duration, "duration", clamp=True)
-        await self._calls.ask(subject, {"do": "sleep", "name": name, "duration": ms}, blocks=ms > LENDING_SLEEP_MS)
+            return self._calls.create(subject, {"do": "sleep", "name": name, "duration": ms}, None)
 
-    async def sleep_until(self, name: str, time: datetime | str) -> None:
+    def sleep_until(self, name: str, time: datetime | str) -> Call[None]:
         """Waits until a time with a time zone that is up to a year away. A past time returns at once."""
         subject = f"sleep_until({quote(name)})"
         with self._checking(subject, name):
-            until = to_time(time, "time")
-        await self._calls.ask(subject, {"do": "sleep", "name": name, "until": until}, blocks=True)
+            return self._calls.create(subject, {"do": "sleep", "name": name, "until": to_time(time, "time")}, None)
 
     @overload
-    async def wait_for_signal(
-        self, name: str, payload_type: type[T], *, signals: Sequence[str] | None = None, timeout: None = None
-    ) -> ReceivedSignal[T]: ...
+    def wait_for_signal(
+        self,
+        name: str,
+        payload_type: type[T],
+        *,
+        signals: Sequence[str] | None = None,
+        timeout: None = None,
+        until: None = None,
+        keep_open: bool = False,
+    ) -> Call[ReceivedSignal[T]]: ...
     @overload
-    async def wait_for_signal(
-        self, name: str, payload_type: type[T], *, signals: Sequence[str] | None = None, timeout: Duration | None
-    ) -> ReceivedSignal[T] | None: ...
+    def wait_for_signal(
+        self,
+        name: str,
+        payload_type: type[T],
+        *,
+        signals: Sequence[str] | None = None,
+        timeout: Duration | None,
+        until: None = None,
+        keep_open: bool = False,
+    ) -> Call[ReceivedSignal[T] | None]: ...
     @overload
-    async def wait_for_signal(
-        self, name: str, payload_type: object = Any, *, signals: Sequence[str] | None = None, timeout: None = None
-    ) -> ReceivedSignal[Any]: ...
+    def wait_for_signal(
+        self,
+        name: str,
+        payload_type: type[T],
+        *,
+        signals: Sequence[str] | None = None,
+        timeout: None = None,
+        until: datetime | str | None,
+        keep_open: bool = False,
+    ) -> Call[ReceivedSignal[T] | None]: ...
     @overload
-    async def wait_for_signal(
-        self, name: str, payload_type: object = Any, *, signals: Sequence[str] | None = None, timeout: Duration | None
-    ) -> ReceivedSignal[Any] | None: ...
-    @eager
+    def wait_for_signal(
+        self,
+        name: str,
+        payload_type: object = Any,
+        *,
+        signals: Sequence[str] | None = None,
+        timeout: None = None,
+        until: None = None,
+        keep_open: bool = False,
+    ) -> Call[ReceivedSignal[Any]]: ...
+    @overload
     def wait_for_signal(
         self,
         name: str,
@@ -192,22 +217,39 @@ class DurableContext(TaskContext):
         *,
         signals: Sequence[str] | None = None,
         timeout: Duration | None = None,
-    ) -> Coroutine[Any, Any, ReceivedSignal[Any] | None]:
-        """Waits for a signal with one of the names in `signals`, by default `name`. Returns None after `timeout`.
+        until: datetime | str | None = None,
+        keep_open: bool = False,
+    ) -> Call[ReceivedSignal[Any] | None]: ...
+    def wait_for_signal(
+        self,
+        name: str,
+        payload_type: object = Any,
+        *,
+        signals: Sequence[str] | None = None,
+        timeout: Duration | None = None,
+        until: datetime | str | None = None,
+        keep_open: bool = False,
+    ) -> Call[ReceivedSignal[Any] | None]:
+        """Waits for a signal with one of the names in `signals`, by default `name`.
 
+        Returns None after `timeout`, or at the time `until`. With `keep_open`, it stays open when it loses a race.
         Raises `payload_invalid` if the signal's payload does not match `payload_type`.
         """
-        return self._wait_for_signal(name, payload_type, copy.copy(signals), timeout)
-
-    async def _wait_for_signal(
-        self, name: str, payload_type: object, signals: Sequence[str] | None, timeout: Duration | None
-    ) -> ReceivedSignal[Any] | None:
         subject = f"wait_for_signal({quote(name)})"
         with self._checking(subject, name):
             find_decoder(payload_type)
-            ms = None if timeout is None else to_ms(timeout, "timeout", clamp=True)
-            request = {"do": "signal", "name": name, "options": without_none(signals=to_json(signals), timeout=ms)}
-        signal = await self._calls.ask(subject, request)
+            if timeout is not None and until is not None:
+                raise TypeError("It takes `timeout` or `until`, not both.")
+            options = without_none(
+                signals=to_json(signals),
+                timeout=None if timeout is None else to_ms(timeout, "timeout", clamp=True),
+                until=None if until is None else to_time(until, "until"),
+                keepOpen=True if keep_open else None,
+            )
+            request = {"do": "signal", "name": name, "options": options}
+            return self._calls.create(subject, request, None, lambda one: self._read_signal(name, one, payload_type))
+
+    async def _read_signal(self, name: str, signal: Any, payload_type: object) -> ReceivedSignal[Any] | None:
         try:
             return signal and ReceivedSignal(signal["name"], decode(signal.get("payload"), payload_type))
         except InvalidValueError as error:
@@ -229,6 +271,7 @@ class DurableContext(TaskContext):
         child_key: str,
         undo: _Undo[T] | None = None,
         detach: bool = False,
+        repeatable: bool = False,
         **options: Unpack[TaskOptions],
     ) -> Call[DurableChild[T]]: ...
     @overload
@@ -240,6 +283,7 @@ class DurableContext(TaskContext):
         child_key: str,
         undo: _Undo[Any] | None = None,
         detach: bool = False,
+        repeatable: bool = False,
         **options: Unpack[TaskOptions],
     ) -> Call[DurableChild[Any]]: ...
     def submit(
@@ -250,6 +294,7 @@ class DurableContext(TaskContext):
         child_key: str | None = None,
         undo: Any = None,
         detach: bool = False,
+        repeatable: bool = False,
         **options: Any,
     ) -> Call[DurableChild[Any]]:
         """Submits a child task, once for each `child_key`. It is cancelled with its parent, unless it has `detach`."""
@@ -260,7 +305,7 @@ class DurableContext(TaskContext):
         request, result_type = to_submit(handler, payload, child_key, options)
         with self._checking(subject, child_key):
             work = Work(child_key, result_type, None, undo)
-            return self._create(subject, {**request, "detach": True} if detach else request, work)
+            return self._create(subject, {**request, "detach": bool(detach), "repeatable": bool(repeatable)}, work)
 
     @overload
     async def all(self, items: Iterable[Call[DurableChild[T]] | DurableChild[T]]) -> list[T]: ...
@@ -270,11 +315,31 @@ class DurableContext(TaskContext):
     async def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> list[Any]: ...
     @eager
     def all(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> Coroutine[Any, Any, list[Any]]:
-        """Runs steps and children concurrently, and returns their results in order.
+        """Runs steps, waits and children concurrently, and returns their results in order.
 
         It waits for all of them, and then raises the first failure in the list.
         """
         return self._calls.run_all(list(items))
+
+    @overload
+    async def race(self, items: Iterable[Call[T] | DurableChild[T]]) -> T: ...
+    @overload
+    async def race(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> Any: ...
+    @eager
+    def race(self, items: Iterable[Call[Any] | DurableChild[Any]]) -> Coroutine[Any, Any, Any]:
+        """Returns the result of the step, wait or child that ends first, or raises its failure.
+
+        A step that loses runs to its end before that. A signal wait that loses is closed until it is awaited again.
+        """
+        return self._calls.run_race(list(items))
+
+    async def commit(self) -> None:
+        """Makes the work so far final: no later failure or cancellation runs its undos."""
+        await self._calls.ask("commit()", {"do": "commit"})
+
+    async def now(self) -> datetime:
+        """Returns the time in UTC, and the same time on every replay. It follows the clock of `run_handler()`."""
+        return datetime.fromtimestamp(await self._calls.ask("now()", {"do": "now"}) / 1000, timezone.utc)
 
     async def changed(self, name: str, *, retired: bool = False) -> bool:
         """Returns False for a task that had passed this point before the call was deployed, and True for all others."""

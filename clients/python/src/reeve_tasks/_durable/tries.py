@@ -29,13 +29,18 @@ from .results import encode_result
 STREAM_BYTES_MAX = 8 * 1024 * 1024
 """Above the limit of a task's streams, so that the console reports that one first."""
 
+UNDO_WAIT_SECONDS = 300.0
+"""How long each try of an undo waits for the threads of its step."""
+
 current_try = contextvars.ContextVar["Try | None"]("reeve_step", default=None)
 _threads = Threads("reeve-step")
+_running: dict[Future[None], str] = {}
+"""The tries of all attempts whose function has not ended, with their idempotency keys."""
 
 
 @dataclass(frozen=True)
 class Step:
-    """The argument of a step's function, if it takes one. An undo gets it after the result."""
+    """The argument of a step's function, if it takes one."""
 
     idempotency_key: str
     """The same in every try of this step. Pass it to the service that the step calls."""
@@ -43,6 +48,14 @@ class Step:
     """The number of the try, starting at 1."""
     stopped: threading.Event = field(default_factory=threading.Event, repr=False, compare=False)
     """Set when a `def` function has to stop. A coroutine is cancelled."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class UndoStep(Step):
+    """What an undo gets after the result. Its `idempotency_key` is the undo's own."""
+
+    step_key: str
+    """The idempotency key of the step, or the id of the child. Use it to look up an effect that has left no result."""
 
 
 @dataclass
@@ -61,7 +74,8 @@ class Try:
         self.name = "" if work is None else work.name
         self.misuse: Json | None = None
         self._request, self._work, self._run, self._link = request, work, run, run.link
-        self._step = Step(request["idempotencyKey"], request["attempt"])
+        key, attempt, undo = request["idempotencyKey"], request["attempt"], request.get("undo")
+        self._step = Step(key, attempt) if undo is None else UndoStep(key, attempt, step_key=undo["stepKey"])
         self._stop: str | None = None
         self._awaited: asyncio.Future[Any] | None = None
         self._jobs = set[Future[Any]]()
@@ -74,11 +88,17 @@ class Try:
         """Never raises."""
         current_try.set(self)
         current_log.set(self.log)
+        ended = Future[None]()
+        ended.set_running_or_notify_cancel()
+        _running[ended] = self._step.idempotency_key
         try:
             with own_django_connections():
                 await self._call()
         except BaseException as error:  # Includes cancellation and sys.exit().
             self._end(None, error)
+        finally:
+            del _running[ended]
+            ended.set_result(None)
 
     def stop(self, reason: str) -> None:
         with self._lock:
@@ -118,6 +138,7 @@ class Try:
                 self.misuse = to_unreadable(f"the result of {quote(self.name)} for its undo", error)
                 log.warning("%s", self.misuse["error"]["message"])
                 raise
+            await self._outlast_step(undo["stepKey"])
         arguments = arguments[: _count_arguments(function)]
         is_async = inspect.iscoroutinefunction(function)
         awaitable = function(*arguments) if is_async else await self._call_in_thread(function, arguments)
@@ -126,6 +147,16 @@ class Try:
         self._awaited = asyncio.ensure_future(self._await(awaitable))
         self._awaited.add_done_callback(lambda _: _discard(awaitable))
         await self._awaited
+
+    async def _outlast_step(self, step_key: str) -> None:
+        """A thread cannot be stopped. An undo that overtook it would find nothing to reverse."""
+        running = [asyncio.wrap_future(ended) for ended, key in _running.copy().items() if key == step_key]
+        if not running:
+            return
+        self._awaited = asyncio.ensure_future(asyncio.wait(running, timeout=UNDO_WAIT_SECONDS))
+        if (await self._awaited)[1]:
+            message = f"Step {quote(self.name)} is still running, so it cannot be undone yet."
+            raise ReeveError("deadline_exceeded", message, advice="Give its requests a timeout.")
 
     async def _call_in_thread(self, function: Callable[..., Any], arguments: list[object]) -> Awaitable[object] | None:
         """A lambda may block, or return a coroutine, and only calling it shows which. Returns that coroutine."""
@@ -188,7 +219,8 @@ class Try:
                 if (end := find_deferral(end)) is None:
                     return
             elif self._stop is not None:
-                end = describe_stopped_try(self._stop)
+                # Only its undo gets the result.
+                end = describe_stopped_try(self._stop) | ({"result": end["result"]} if "result" in end else {})
             self._link.post({"type": "try", "id": self.id, "writes": [], "end": self.misuse or end})
 
     def _begin(self) -> None:

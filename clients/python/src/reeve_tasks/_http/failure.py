@@ -93,6 +93,7 @@ def _from_problem(status: int, problem: dict[str, Any], retry_after: float | Non
         advice=problem.get("advice"),
         task_id=problem.get("taskId"),
         index=problem.get("index"),
+        in_place=problem.get("inPlace"),
         retry_after=retry_after,
     )
     is_interrupted = code in _INTERRUPTED_CODES

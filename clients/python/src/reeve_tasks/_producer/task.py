@@ -61,18 +61,21 @@ class Task(_Handle, Generic[R]):
     def retry(
         self,
         *,
-        fresh: bool = False,
+        keep: bool = False,
+        repeat_caught: bool = False,
         from_step: str | None = None,
         from_release: str | None = None,
-        repeat_caught: bool = False,
+        fresh: bool = False,
+        force: bool = False,
+        dry_run: bool = False,
         by: str | None = None,
     ) -> dict[str, Any]:
-        """Runs a finished task again. Returns `taskId`, which is new for an archived task, and any `warning`."""
-        return run_blocking(
-            self._calls.retry(
-                fresh=fresh, from_step=from_step, from_release=from_release, repeat_caught=repeat_caught, by=by
-            )
-        )
+        """Runs a finished task again. Returns `taskId`, which is new for an archived task, and the planned calls.
+
+        Raises `retry_refused`, whose `in_place` lists the work that the retry would discard or repeat.
+        """
+        flags = {"keep": keep, "repeatCaught": repeat_caught, "fresh": fresh, "force": force, "dryRun": dry_run}
+        return run_blocking(self._calls.retry(flags, from_step=from_step, from_release=from_release, by=by))
 
     def send_signal(
         self,
@@ -83,7 +86,10 @@ class Task(_Handle, Generic[R]):
         wait: str | dict[str, Any] | None = None,
         by: str | None = None,
     ) -> bool:
-        """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""
+        """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`.
+
+        With neither `wait` nor `id`, a repeated or late signal raises `wait_closed`.
+        """
         return run_blocking(self._calls.send_signal(name, payload, id=id, wait=wait, by=by))
 
     def create_token(
@@ -180,16 +186,21 @@ class AsyncTask(_Handle, Generic[R]):
     async def retry(
         self,
         *,
-        fresh: bool = False,
+        keep: bool = False,
+        repeat_caught: bool = False,
         from_step: str | None = None,
         from_release: str | None = None,
-        repeat_caught: bool = False,
+        fresh: bool = False,
+        force: bool = False,
+        dry_run: bool = False,
         by: str | None = None,
     ) -> dict[str, Any]:
-        """Runs a finished task again. Returns `taskId`, which is new for an archived task, and any `warning`."""
-        return await self._calls.retry(
-            fresh=fresh, from_step=from_step, from_release=from_release, repeat_caught=repeat_caught, by=by
-        )
+        """Runs a finished task again. Returns `taskId`, which is new for an archived task, and the planned calls.
+
+        Raises `retry_refused`, whose `in_place` lists the work that the retry would discard or repeat.
+        """
+        flags = {"keep": keep, "repeatCaught": repeat_caught, "fresh": fresh, "force": force, "dryRun": dry_run}
+        return await self._calls.retry(flags, from_step=from_step, from_release=from_release, by=by)
 
     @eager
     def send_signal(
@@ -201,7 +212,10 @@ class AsyncTask(_Handle, Generic[R]):
         wait: str | dict[str, Any] | None = None,
         by: str | None = None,
     ) -> Coroutine[Any, Any, bool]:
-        """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`."""
+        """Sends a signal to a durable task or a workflow. Returns False if it already had one with this `id`.
+
+        With neither `wait` nor `id`, a repeated or late signal raises `wait_closed`.
+        """
         return self._calls.send_signal(name, payload, id=id, wait=wait, by=by)
 
     @eager

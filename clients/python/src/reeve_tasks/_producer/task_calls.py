@@ -93,16 +93,15 @@ class TaskCalls:
         )
 
     async def retry(
-        self, *, fresh: bool, from_step: str | None, from_release: str | None, repeat_caught: bool, by: str | None
+        self, flags: dict[str, bool], *, from_step: str | None, from_release: str | None, by: str | None
     ) -> dict[str, Any]:
-        fields = without_none(
-            fresh=fresh, fromRelease=from_release, repeatCaught=repeat_caught or None, by=by, **{"from": from_step}
-        )
+        fields = {name: True for name, is_set in flags.items() if is_set}
+        fields |= without_none(fromRelease=from_release, by=by, **{"from": from_step})
         body, headers = dumps(to_value(fields, "option")), {"Idempotency-Key": new_task_id()}
         result = await self._write(Request("POST", f"{self._path}/retry", body, is_write=True, headers=headers))
-        del result["done"]
+        result.pop("done", None)
         task_id = result.pop("newTaskId", self.task_id)
-        return {"cleanUps": [], **result, "taskId": task_id}
+        return {**result, "taskId": task_id}
 
     def send_signal(
         self, name: str, payload: object, *, id: str | None, wait: str | dict[str, Any] | None, by: str | None

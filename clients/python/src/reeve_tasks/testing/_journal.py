@@ -15,7 +15,7 @@ from .._errors import quote
 from .._json import to_json
 from .._worker.link import Json
 from ._attempt import VirtualAttempt
-from ._types import RecordedStep, RecordedSteps, Records
+from ._types import RecordedStep, RecordedSteps, Records, ScriptedSignal
 from ._world import CallError, World, find_delay
 
 STEPS_MAX = 1_000
@@ -34,18 +34,22 @@ class Journal:
         self, world: World, task_id: str, policy: Mapping[str, Any], given: Mapping[str, RecordedStep] | None = None
     ) -> None:
         self.is_interrupted = False
+        self.refused: list[str] = []
+        """The steps and children that the handler has called in vain after its cancellation."""
         self._world, self._policy, self._run = world, policy, world.run
         self._key = f"{task_id} {len(world.run.restarts)}"
         self._run.steps = steps = RecordedSteps(copy.deepcopy(dict(given or {})))
         earlier = given.records if isinstance(given, RecordedSteps) else Records(order=list(steps))
         self.records = steps.records = records = copy.deepcopy(earlier)
         self._wake_at = records.wake_at = {name: at - earlier.now for name, at in earlier.wake_at.items()}
-        self._undoable = records.undoable
+        if earlier.started_at is not None:
+            world.started_at = earlier.started_at + earlier.now
         self._inherited = list(records.order)
         self._inherited_outcomes = {name for name, step in steps.items() if step.state != "pending"}
         world.inherited_children = {name for name in records.order if name not in steps}
         self._history: list[str] = []
         self._interrupted: set[str] = set()
+        self._is_retry = False
         self._logged = 0
 
     async def replay(self, attempt: VirtualAttempt) -> Json:
@@ -54,7 +58,8 @@ class Journal:
         self._calls: dict[str, Json] = {}
         self._errors: dict[int, Json] = {}
         self._asked_changes: set[str] = set()
-        in_all: dict[int, Json] = {}
+        self._members: dict[int, Json] = {}
+        self._last_call, self._clock_reads, self.refused = "", 0, []
         while (call := await attempt.next_call()) is not None:
             if call["do"] == "start":
                 start = {"recorded": [], "omitted": list(self._inherited_outcomes), "hasBegun": bool(self._inherited)}
@@ -69,14 +74,13 @@ class Journal:
                     raise AssertionError(f"The task would wait for other code. {reason}")
                 if "error" not in call.get("end", ()):
                     self._reach("its end")
-                    self._require_changes()
+                    self._require_recorded()
                 return self._restore_error(call)
             elif call.get("inAll"):
-                in_all[call["id"]] = call
+                self._members[call["id"]] = call
             else:
-                items = [in_all.pop(one) if isinstance(one, int) else one for one in call.get("items", ())]
                 try:
-                    attempt.answer(call, value=await (self._all(items) if call["do"] == "all" else self._serve(call)))
+                    attempt.answer(call, value=await self._serve(call))
                 except CallError as failure:
                     self._errors[call["id"]] = failure.error
                     attempt.answer(call, error=failure.error)
@@ -85,36 +89,77 @@ class Journal:
     def forget_path(self) -> None:
         """After an error outside steps, a retry may take another branch."""
         self._history.clear()
+        self._is_retry = True
 
-    async def undo(self) -> list[str]:
-        """Runs the undos, the latest first. Returns the names of those that have failed."""
-        failed: list[str] = []
-        for name in reversed(self._undoable):
-            call = self._calls.get(name)
-            if call is None:
-                failed.append(name)
-                continue
-            if call["do"] == "step":
-                result, options = self._run.steps[name].value, call.get("options", {})
-            else:
-                status = await self._world.answer({"do": "finished", **self._world.submit(call)})
-                if status["outcome"] != "succeeded":
-                    continue
-                result, options = status["result"], {"retries": call["task"].get("retries", self._policy["retries"])}
-            for attempt in range(1, options.get("retries", self._policy["retries"]) + 2):
-                end = await self._try(call, f"undo {name}", attempt, options, undo={"result": result})
-                if "error" not in end or end.get("again") == "never":
-                    break
-            else:
-                end = {"error": None}
-            (failed if "error" in end else self._run.undone).append(call.get("name") or call["childKey"])
-        return failed
+    def send_due_signals(self) -> None:
+        waits = [(names, self._run.steps[name].state == "pending") for name, names in self.records.accepts.items()]
+        self._world.send_due_signals(waits)
+
+    async def undo(self) -> bool:
+        """Runs the undos that are due, the latest first. Returns whether any undo of the run has failed."""
+        for name in self.records.undoable[::-1]:
+            await self._undo(name)
+        return bool(self.records.failed_undos)
+
+    async def _undo(self, name: str) -> bool:
+        """Returns whether nothing is left of the step or child."""
+        records, world, call = self.records, self._world, self._calls.get(name)
+        records.undoable.remove(name)
+        is_undone = call is not None
+        if call is not None and call["do"] == "step":
+            is_undone = await self._try_undo(call, self._run.steps[name].value, self._to_key(name), call.get("options"))
+        elif call is not None:
+            child = world.submit(call)["child"]
+            status = await world.answer({"do": "finished", "child": child})
+            is_undone = "undoFailed" not in (status.get("error") or {})
+            if is_undone and (status["outcome"] == "succeeded" or child not in world.without_work):
+                is_undone = await self._try_undo(call, status.get("result"), child, call["task"])
+        if not is_undone:
+            records.failed_undos.append(name)
+        elif name in records.in_place:
+            records.in_place.remove(name)
+        return is_undone
+
+    async def _try_undo(self, call: Json, result: object, step_key: str, options: Json | None) -> bool:
+        options, undo = options or {}, {"result": result, "stepKey": step_key}
+        for attempt in range(1, options.get("retries", self._policy["retries"]) + 2):
+            end = await self._try(call, f"undo {_to_name(call)}", attempt, options, undo=undo)
+            if "error" not in end:
+                self._run.undone.append(call.get("name") or call["childKey"])
+                return True
+            if end.get("again") == "never":
+                break
+        return False
+
+    async def _undo_failure(self, name: str, message: str) -> None:
+        """Runs before the handler sees the failure. If the undo fails, so does the task."""
+        if name in self.records.undoable and not await self._undo(name):
+            raise EndOfAttempt(end={"error": {"code": "step_failed", "message": message}, "again": "never"})
+
+    async def _serve(self, call: Json) -> Any:
+        verb = call["do"]
+        if verb in ("all", "race"):
+            items = [self._members[one] if isinstance(one, int) else one for one in call["items"]]
+            self._open([item for item in items if isinstance(item, dict)])
+            return await (self._all(items) if verb == "all" else self._race(items))
+        if "child" in call:
+            self._reach(f"{verb} of a child")
+            self._last_call, self._clock_reads = f"{verb} {self._find_child(call['child'])}", 0
+            return await (self._world.answer(call) if verb == "cancel" else self._wait_for_child(call))
+        if verb in ("commit", "now"):
+            self._reach(f"{verb}()")
+            return self._commit() if verb == "commit" else self._read_clock()
+        if verb == "changed":
+            self._reach(f"changed {quote(call['name'])}")
+            return self._answer_change(call["name"], is_retired=call["options"]["retired"])
+        self._open([call])
+        return await self._settle(call)
 
     async def _all(self, items: list[Json | str]) -> list[Any]:
         async def settle(item: Json | str) -> Any:
-            if isinstance(item, dict) and item["do"] == "step":
-                return await self._serve(item)
-            child = item if isinstance(item, str) else (await self._serve(item))["child"]
+            if isinstance(item, dict) and item["do"] != "submit":
+                return await self._settle(item)
+            child = item if isinstance(item, str) else (await self._settle(item))["child"]
             return await self._wait_for_child({"do": "result", "child": child})
 
         ends = await asyncio.gather(*map(settle, items), return_exceptions=True)
@@ -123,40 +168,92 @@ class Journal:
             raise min(errors, key=_rank)
         return ends
 
-    async def _serve(self, call: Json) -> Any:
-        verb = call["do"]
-        if "child" in call:
-            self._reach(f"{verb} of a child")
-            return await (self._world.answer(call) if verb == "cancel" else self._wait_for_child(call))
-        name = f"child {call['childKey']}" if verb == "submit" else call["name"]
-        self._reach(f"{verb} {quote(call.get('childKey', name))}")
-        if verb == "changed":
-            return self._answer_change(name, is_retired=call["options"]["retired"])
-        if name in self._calls:
-            _fail("step_duplicate", f"The name {quote(name)} is used twice. In a loop, include the item's id.")
-        self._calls[name] = call
+    async def _race(self, items: list[Json | str]) -> Json:
+        """Steps and children take no time, so only a wait that is due already beats them."""
+        ended, steps = self.records.ended, [one for one in items if isinstance(one, dict) and one["do"] == "step"]
+        names = [self._find_child(one) if isinstance(one, str) else one["name"] for one in items]
+        waits = [one for one in items if isinstance(one, dict) and one["do"] != "step"]
+        is_open = not any(name in ended for name in names)
+        self._check_cancellation(f"race {names}", is_new=is_open, steps=steps)
+        first = min(waits, key=self._find_due_time, default=None) if is_open else None
+        due = math.inf if first is None else self._find_due_time(first)
+        if first is not None and due <= self._world.now:
+            self._end_wait(first)
+            due = math.inf
+        is_decided = any(name in ended for name in names)
+        children = [] if is_decided or steps else [one for one in items if isinstance(one, str)][:1]
+        for result in await asyncio.gather(*(self._all([one]) for one in (*steps, *children)), return_exceptions=True):
+            if isinstance(result, EndOfAttempt) and result.end is None:
+                due = min(math.inf if any(name in ended for name in names) else due, result.until)
+                raise EndOfAttempt(until=due)
+            if isinstance(result, BaseException) and not isinstance(result, CallError):
+                raise result
+        winner = next((name for name in ended if name in names), None)
+        if winner is None or (is_open and not steps):
+            raise EndOfAttempt(until=due if winner is None else self._world.now)
+        return {"index": names.index(winner), "value": (await self._all([items[names.index(winner)]]))[0]}
+
+    def _open(self, calls: list[Json]) -> None:
+        """Reaches the calls that begin together."""
+        new = [call for call in calls if self._calls.get(_to_name(call)) is not call]
+        for call in new:
+            name = _to_name(call)
+            self._reach(f"{call['do']} {quote(call.get('childKey', name))}")
+            if name in self._calls:
+                _fail("step_duplicate", f"The name {quote(name)} is used twice. In a loop, include the item's id.")
+            self._calls[name], self._last_call, self._clock_reads = call, name, 0
+        for call in new:
+            self._record(call)
+
+    def _record(self, call: Json) -> None:
+        name, verb, steps = _to_name(call), call["do"], self._run.steps
         if name not in self.records.order:
-            self._require_changes()
+            self._require_recorded()
             self.records.order.append(name)
         if verb == "submit":
-            self._check_cancellation(name, is_new=name not in self._wake_at)
-            self._wake_at[name] = 0
-            self._mark_undoable(name, call)
-            return self._world.submit(call)
-        if name not in self._run.steps and len(self._run.steps) >= STEPS_MAX and not self._is_cleaning_up:
+            return
+        if name not in steps and len(steps) >= STEPS_MAX and not self._is_cleaning_up:
             _fail("step_limit", f"{quote(name)} exceeds the limit of {STEPS_MAX} steps and waits. Use restart().")
-        step = self._run.steps.get(name) or RecordedStep(verb)
-        if step.kind != verb:
-            _fail("step_changed", f"{quote(name)} is recorded as a {step.kind}, and is now a {verb}. Use a new name.")
+        if (kind := steps.setdefault(name, RecordedStep(verb)).kind) != verb:
+            _fail("step_changed", f"{quote(name)} is recorded as a {kind}, and is now a {verb}. Use a new name.")
+        if verb == "signal":
+            self.records.accepts[name] = call["options"].get("signals", [name])
+
+    async def _settle(self, call: Json) -> Any:
+        name = _to_name(call)
+        if call["do"] == "submit":
+            if not call["detach"]:
+                self._check_cancellation(name, is_new=name not in self._wake_at, steps=[call])
+            if name not in self._wake_at:
+                self._begin(name, call)
+            self._wake_at[name] = 0
+            return self._world.submit(call)
+        step = self._run.steps[name]
         if call.get("options", {}).get("cancellable", True):
-            self._check_cancellation(name, is_new=step.state == "pending")
-        self._run.steps[name] = step
-        if step.state == "pending":
-            await (self._advance(name, step, call) if verb == "step" else self._wait(name, step, call))
+            self._check_cancellation(name, is_new=step.state == "pending", steps=[call] if step.kind == "step" else [])
+        if step.state == "pending" and step.kind == "step":
+            await self._advance(name, step, call)
+        elif step.state == "pending":
+            # Also if the wait is over at once, so that each wait is followed by a replay.
+            is_new, due = name not in self._wake_at, self._find_due_time(call)
+            if is_new or due > self._world.now:
+                raise EndOfAttempt(until=due)
+            self._end_wait(call)
         if step.error is not None and step.state == "failed":
             message = f'Step "{name}" failed: {step.error["message"]}'
+            await self._undo_failure(name, message)
             raise CallError("step_failed", message, step=name, cause=step.error)
         return step.value
+
+    def _commit(self) -> None:
+        if self._is_cleaning_up:
+            raise CallError(*_ABORTED)
+        self.records.undoable[:] = [name for name in self.records.undoable if name not in self._calls]
+
+    def _read_clock(self) -> float:
+        self._clock_reads += 1
+        now = self._world.started_at + self._world.now
+        return self.records.clock.setdefault((self._last_call, self._clock_reads), now)
 
     def _answer_change(self, name: str, *, is_retired: bool) -> bool:
         records = self.records
@@ -180,79 +277,108 @@ class Journal:
         # A call without a record that precedes a recorded one was added, so it does not show how far the task had got.
         return next(reversed(self._calls)) in self._inherited_outcomes
 
-    def _require_changes(self) -> None:
+    def _require_recorded(self) -> None:
+        """Nothing new starts, and the task does not succeed, while recorded work or a new branch is unreached."""
         if self._inherited and (missing := self.records.required_changes - self._asked_changes):
             branch = f"it has taken the new branch of changed({quote(min(missing))})"
             raise AssertionError(f"The task would wait for other code: {branch}, and this code has not reached it.")
+        for name in self.records.in_place:
+            if name in self._calls:
+                continue
+            problem = f"The handler would continue without the recorded {quote(name)}. Put the change behind changed()."
+            if self._is_retry or self._world.now >= self._world.cancel_at:
+                _fail("step_changed", problem)
+            raise AssertionError(f"The task would wait for other code. {problem}")
 
     async def _advance(self, name: str, step: RecordedStep, call: Json) -> None:
         options = call.get("options", {})
         while step.state == "pending":
             self._suspend_until(self._wake_at.get(name, 0))
+            self._begin(name, call)
             end = await self._try(call, name, step.failures + 1, options)
             if "misuse" in end or end.get("again") == "later":
                 raise EndOfAttempt(end=end)
-            if "error" not in end or end["error"].get("code") == "timed_out":
-                self._mark_undoable(name, call)
             if "error" not in end:
                 step.state, step.value, step.error = "succeeded", end.get("result"), None
-                return
-            step.failures, step.error = step.failures + 1, end["error"]
+                break
+            step.failures, step.error, step.value = step.failures + 1, end["error"], end.get("result", step.value)
             if end.get("again") == "never" or step.failures > options.get("retries", self._policy["retries"]):
                 step.state = "failed"
             backoff = options.get("backoff", self._policy.get("backoffMs"))
             backoff_max = options.get("backoffMax", self._policy.get("backoffMaxMs"))
             self._wake_at[name] = self._world.now + find_delay(end, step.failures, backoff, backoff_max)
+        self.records.ended.append(name)
+
+    def _to_key(self, name: str) -> str:
+        return hashlib.sha256(f"{self._key} {name}".encode()).hexdigest()[:32]
 
     async def _try(self, call: Json, name: str, attempt: int, options: Json, **undo: Json) -> Json:
-        key = hashlib.sha256(f"{self._key} {name}".encode()).hexdigest()[:32]
+        key = self._to_key(name)
         request = {"id": f"{attempt} {name}", "call": call["id"], "attempt": attempt, "idempotencyKey": key, **undo}
         end, writes = await self._attempt.run_try(request, options.get("timeout", 0))
         self._write([write for write in writes if "stream" not in write or "error" not in end])
         return end
 
-    async def _wait(self, name: str, step: RecordedStep, call: Json) -> None:
-        world, options = self._world, call.get("options", {})
-        if "until" in call:
-            end = decode(call["until"], datetime).timestamp() * 1000 - world.started_at
+    def _find_due_time(self, wait: Json) -> float:
+        world, terms = self._world, wait.get("options", wait)
+        if "until" in terms:
+            end = round(decode(terms["until"], datetime).timestamp() * 1000) - world.started_at
         else:
-            end = world.now + call.get("duration", options.get("timeout", math.inf))
-        is_new = name not in self._wake_at
-        end = self._wake_at.setdefault(name, end)
-        names = options.get("signals", [name]) if call["do"] == "signal" else ()
-        first = next((pair for pair in world.signals if pair[1].name in names and pair[0] < end), None)
-        due = end if first is None else first[0]
-        # Also if the wait is over at once, so that each wait is followed by a replay.
-        if is_new or due > world.now:
-            raise EndOfAttempt(until=due)
+            end = world.now + terms.get("duration", terms.get("timeout", math.inf))
+        end = self._wake_at.setdefault(wait["name"], end)
+        return (self._find_signal(wait["name"]) or (end,))[0]
+
+    def _find_signal(self, wait: str) -> tuple[int, ScriptedSignal] | None:
+        names, end = self.records.accepts.get(wait, ()), self._wake_at[wait]
+        return next((pair for pair in self._world.signals if pair[1].name in names and pair[0] < end), None)
+
+    def _end_wait(self, wait: Json) -> None:
+        step = self._run.steps[wait["name"]]
         step.state = "succeeded"
-        if first is not None:
-            world.signals.remove(first)
+        self.records.ended.append(wait["name"])
+        if (first := self._find_signal(wait["name"])) is not None:
+            self._world.signals.remove(first)
             step.value = {"name": first[1].name, "payload": to_json(first[1].payload)}
 
+    def _find_child(self, id: str) -> str:
+        return f"child {self._world.find_child_key(id)}"
+
     async def _wait_for_child(self, call: Json) -> Any:
-        is_new = not self._world.has_finished(call["child"])
-        self._check_cancellation(call["child"], is_new=is_new)
+        world, name = self._world, self._find_child(call["child"])
+        is_new = not world.has_finished(call["child"])
+        if not self._is_cleaning_up:
+            self._check_cancellation(f"result {name}", is_new=is_new, steps=[])
+        status = await world.answer({**call, "do": "finished"})
+        if name not in self.records.ended:
+            self.records.ended.append(name)
         if is_new:
-            await self._world.answer({**call, "do": "finished"})
-            raise EndOfAttempt(until=self._world.now)
-        return await self._world.answer(call)
+            raise EndOfAttempt(until=world.now)
+        if status["outcome"] != "succeeded":
+            message = f"The {name} failed: {status['error']['message']}"
+            await self._undo_failure(name, message)
+            if call["do"] == "result" and "undoFailed" in status["error"] and not self._is_cleaning_up:
+                self.records.failed_undos.append(name)
+                raise EndOfAttempt(end={"error": {"message": message}, "again": "never"})
+        return await world.answer(call)
 
     def _suspend_until(self, time: float) -> None:
         if time > self._world.now:
             raise EndOfAttempt(until=time)
 
-    def _check_cancellation(self, name: str, *, is_new: bool) -> None:
-        """Interrupts the first unfinished call, and on a replay the same one. Later calls are the clean-up."""
-        if is_new and not self._is_cleaning_up and self._world.now >= self._world.cancel_at:
+    def _check_cancellation(self, name: str, *, is_new: bool, steps: list[Json]) -> None:
+        """Rejects a call that has not ended before the cancellation, on every replay. `steps` is the work in it."""
+        if is_new and self._world.now >= self._world.cancel_at:
             self._interrupted.add(name)
-        if name in self._interrupted:
-            self.is_interrupted = True
-            # After the other items of `all()` have begun.
-            asyncio.get_running_loop().call_soon(setattr, self, "_is_cleaning_up", True)
-            if name in self._run.steps:
-                self._run.steps[name].state = "failed"
-            raise CallError(*_ABORTED)
+        if name not in self._interrupted:
+            return
+        self.is_interrupted = True
+        if self._is_cleaning_up:
+            self.refused += (quote(_to_name(step)) for step in steps)
+        # After the other items of `all()` have begun.
+        asyncio.get_running_loop().call_soon(setattr, self, "_is_cleaning_up", True)
+        if name in self._run.steps:
+            self._run.steps[name].state = "failed"
+        raise CallError(*_ABORTED)
 
     def _reach(self, call: str) -> None:
         if self._position == len(self._history):
@@ -265,9 +391,13 @@ class Journal:
         self._position += 1
         self._logged = max(self._logged, self._position)
 
-    def _mark_undoable(self, name: str, call: Json) -> None:
-        if call.get("undo") and name not in self._undoable:
-            self._undoable.append(name)
+    def _begin(self, name: str, call: Json) -> None:
+        """Work that has begun may have happened."""
+        records = self.records
+        if call.get("undo") and name not in records.undoable:
+            records.undoable.append(name)
+        if not call.get("options", call).get("repeatable") and name not in records.in_place:
+            records.in_place.append(name)
 
     def _write(self, writes: list[Json]) -> None:
         for write in writes:
@@ -285,6 +415,10 @@ class Journal:
             return call
         stack = {"stack": error["cause"]["stack"]} if "stack" in error["cause"] else {}
         return {"end": {"error": {"code": "step_failed", "message": error["message"], **stack}, "again": "never"}}
+
+
+def _to_name(call: Json) -> str:
+    return f"child {call['childKey']}" if call["do"] == "submit" else call["name"]
 
 
 def _fail(code: str, message: str) -> NoReturn:

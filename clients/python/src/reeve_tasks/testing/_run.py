@@ -84,6 +84,7 @@ class _VirtualTask:
                 raise AssertionError(
                     f"The handler has run {ATTEMPTS_MAX} times. For a task that never ends, set `stop_after`."
                 )
+            self._journal.send_due_signals()
             attempt = VirtualAttempt(self._handler, self._describe(), run)
             try:
                 wake_at = await self._conclude(await self._serve(attempt))
@@ -96,7 +97,8 @@ class _VirtualTask:
             if wake_at is not None and min(wake_at, world.stop_at) < math.inf:
                 world.now = max(world.now, min(wake_at, world.stop_at))
             if wake_at is None or wake_at > world.now:
-                self._journal.records.now = world.now
+                self._journal.send_due_signals()
+                self._journal.records.now, self._journal.records.started_at = world.now, world.started_at
                 run.elapsed = timedelta(milliseconds=world.now)
                 return run
 
@@ -154,7 +156,10 @@ class _VirtualTask:
         run = self._run
         run.outcome = "cancelled" if error["code"] == "cancelled" else "failed"
         run.error = {name: error[name] for name in ("code", "message", "stack") if name in error}
-        if await self._journal.undo():
+        if refused := ", ".join(self._journal.refused):
+            advice = "A clean-up needs cancellable=False, or detach"
+            run.error["message"] += f"; {refused} did not run afterwards. {advice}"
+        if await self._journal.undo() or refused:
             run.error["undoFailed"] = True
 
     def _describe(self) -> Json:

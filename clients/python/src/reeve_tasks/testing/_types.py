@@ -22,6 +22,8 @@ class ScriptedSignal:
     _: KW_ONLY
     after: Duration = 0
     """The virtual time since the start of the run."""
+    id: str | None = None
+    """Identifies a message or event. Without it, a repeated or late signal is rejected, as in `send_signal`."""
 
 
 class RunOptions(TypedDict, total=False):
@@ -55,13 +57,25 @@ class Records:
     order: list[str] = field(default_factory=list[str])
     """The steps, waits and children, as they have begun."""
     wake_at: dict[str, float] = field(default_factory=dict[str, float])
+    accepts: dict[str, list[str]] = field(default_factory=dict[str, list[str]])
+    """The signals of each wait."""
+    ended: list[str] = field(default_factory=list[str])
+    """The steps, waits and awaited children, as they have ended."""
+    in_place: list[str] = field(default_factory=list[str])
+    """The steps and children that have begun, and are neither undone nor repeatable."""
     undoable: list[str] = field(default_factory=list[str])
+    """Those whose undo is due if the task fails, oldest first."""
+    failed_undos: list[str] = field(default_factory=list[str])
+    clock: dict[tuple[str, int], float] = field(default_factory=dict[tuple[str, int], float])
+    """The answers of `now()`, by the call that each has followed, and its place among those after that call."""
     changes: dict[str, bool] = field(default_factory=dict[str, bool])
     required_changes: set[str] = field(default_factory=set[str])
     """Those whose new branch the task has taken, and that are not retired."""
     accepted: dict[str, Any] = field(default_factory=dict[str, Any])
     """What the start of an attempt says about the payload."""
     now: float = 0
+    started_at: float | None = None
+    """When the virtual time was 0, in milliseconds since the epoch."""
 
 
 class RecordedSteps(dict[str, RecordedStep]):
@@ -93,6 +107,8 @@ class HandlerRun(Generic[R]):
     undone: list[str] = field(default_factory=list[str])
     """The steps and child keys whose `undo` has succeeded, in that order."""
     children: list[SubmittedChild] = field(default_factory=list[SubmittedChild])
+    rejected_signals: list[ScriptedSignal] = field(default_factory=list[ScriptedSignal])
+    """Those for which `send_signal` would have raised `wait_closed`."""
     restarts: list[Any] = field(default_factory=list[Any])
     """The payload of each restart."""
     attempts: int = 0

@@ -5,8 +5,8 @@ from __future__ import annotations
 import inspect
 import math
 import time
-from collections.abc import Awaitable, Callable
-from typing import Any
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, cast
 
 from .._definitions import Handler, to_handler_name
 from .._durations import to_ms
@@ -14,7 +14,7 @@ from .._errors import quote
 from .._ids import new_task_id
 from .._json import to_json
 from .._worker.link import Json
-from ._types import HandlerRun, RunOptions, SubmittedChild
+from ._types import HandlerRun, RecordedSteps, RunOptions, SubmittedChild
 
 BACKOFF_MS, BACKOFF_MS_MAX = 1_000, 60_000
 
@@ -33,19 +33,38 @@ class World:
         run: HandlerRun[Any],
         run_child: Callable[[Handler[Any, Any], object], Awaitable[HandlerRun[Any]]],
     ) -> None:
-        self.run, self.started_at, self.now = run, time.time() * 1000, 0.0
+        self.run, self.started_at, self.now = run, float(int(time.time() * 1000)), 0.0
         self.cancel_at = to_ms(options["cancel_after"], "cancel_after") if "cancel_after" in options else math.inf
         self.stop_at = to_ms(options["stop_after"], "stop_after") if "stop_after" in options else math.inf
         self.changes = options.get("changes", {})
         signals = [(to_ms(one.after, "after"), one) for one in options.get("signals", ())]
         self.signals = sorted(signals, key=lambda pair: pair[0])
+        """Those that no wait has taken, with their times, including those that are yet to be sent."""
+        self._unsent = list(self.signals)
+        self._receipts: set[tuple[str, str | None]] = set()
         self._mocks = {to_handler_name(name): mock for name, mock in options.get("children", {}).items()}
         self.inherited_children: set[str] = set()
         """The journal's names of the children that earlier code has submitted."""
+        self.without_work: set[str] = set()
+        """The children that have left nothing in place."""
         self._run_child = run_child
         self._ids: dict[object, str] = {}
         self._children: dict[str, SubmittedChild] = {}
         self._statuses: dict[str, Json] = {}
+
+    def send_due_signals(self, waits: Sequence[tuple[Sequence[str], bool]]) -> None:
+        """`waits` has the signals of each wait that has begun, and whether it is pending."""
+        while self._unsent and self._unsent[0][0] <= self.now:
+            name, id = self._unsent[0][1].name, self._unsent[0][1].id
+            pending = {one.name for _, one in self.signals[: len(self.signals) - len(self._unsent)]}
+            lacking = [is_pending and pending.isdisjoint(names) for names, is_pending in waits if name in names]
+            is_late = id is None and bool(lacking) and not any(lacking)
+            if is_late or (name, id) in self._receipts:
+                _, signal = self.signals.pop(-len(self._unsent))
+                self.run.rejected_signals += [signal] if id is None else []
+            else:
+                self._receipts.add((name, id))
+            del self._unsent[0]
 
     def submit(self, call: Json) -> Json:
         task = dict(call["task"])
@@ -58,6 +77,9 @@ class World:
                 self.run.children.append(child)
         return {"child": id, "taskId": id, "joined": False}
 
+    def find_child_key(self, id: str) -> str | None:
+        return self._children[id].child_key
+
     def has_finished(self, id: str) -> bool:
         return id in self._statuses
 
@@ -66,10 +88,12 @@ class World:
         id = call["child"]
         if call["do"] == "cancel":
             cancelled = {"code": "cancelled", "message": "The task was cancelled"}
+            if id not in self._statuses:
+                self.without_work.add(id)
             self._statuses.setdefault(id, {"outcome": "cancelled", "error": cancelled})
             return None
         if id not in self._statuses:
-            self._statuses[id] = await self._finish(self._children[id])
+            self._statuses[id] = await self._finish(id)
         status = self._statuses[id]
         if call["do"] == "finished":
             return status
@@ -78,7 +102,8 @@ class World:
         message = f"Task {id} {status['outcome']}: {status['error']['message']}"
         raise CallError(f"task_{status['outcome']}", message, taskId=id, status=status)
 
-    async def _finish(self, child: SubmittedChild) -> Json:
+    async def _finish(self, id: str) -> Json:
+        child = self._children[id]
         if child.handler not in self._mocks:
             raise AssertionError(f"No mock for the child task {quote(child.handler)}. Add it to `children`.")
         mock: Any = self._mocks[child.handler]
@@ -86,6 +111,8 @@ class World:
             run = await self._run_child(mock, child.payload)  # pyright: ignore[reportUnknownArgumentType]
             if run.outcome == "suspended":
                 raise AssertionError(f"The child task {quote(child.handler)} waits for ever. Give it a mock.")
+            if mock.is_durable and not cast(RecordedSteps, run.steps).records.in_place:
+                self.without_work.add(id)
             return {"outcome": run.outcome, "result": to_json(run.value), "error": run.error}
         try:
             if isinstance(mock, Exception):

@@ -332,7 +332,7 @@ function addFailAsChanged(step: object, replay: Replay): void {
   });
 }
 
-function createPace(journal: Journal): Pace {
+export function createPace(journal: Journal): Pace {
   return {
     // Node.js runs a tick that a microtask has queued only after all other microtasks.
     afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),

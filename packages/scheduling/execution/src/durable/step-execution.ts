@@ -49,6 +49,7 @@ export class StepExecution {
   #timer: NodeJS.Timeout | undefined;
   #graceTimer: NodeJS.Timeout | undefined;
   #abandonAtMs = Number.POSITIVE_INFINITY;
+  #longGraceMs = 0;
 
   /** The step of this pass whose function is calling. */
   static findCaller(owner: object): StepExecution | undefined {
@@ -101,9 +102,15 @@ export class StepExecution {
     return timeoutMs === 0 ? undefined : { timeoutMs, expire: () => this.#timeOut() };
   }
 
-  /** Aborts the step's signal, and abandons its function if that is still running after `graceMs`. */
-  stop(error: TaskError, graceMs: number): void {
+  /** Lengthens the grace period, for a function that cannot be stopped. The end of the attempt still cuts it short. */
+  extendGrace(ms: number): void {
+    this.#longGraceMs = ms;
+  }
+
+  /** Aborts the step's signal, and abandons its function if that is still running after `givenMs`. */
+  stop(error: TaskError, givenMs: number): void {
     if (this.hasEnded) return;
+    const graceMs = givenMs < this.#options.graceMs ? givenMs : Math.max(givenMs, this.#longGraceMs);
     const abandonAtMs = performance.now() + graceMs;
     if (abandonAtMs < this.#abandonAtMs) {
       this.#abandonAtMs = abandonAtMs;

@@ -28,6 +28,7 @@ interface ReportedThrow {
 
 /** How the function of a handler, step or undo has ended. */
 export interface FunctionEnd {
+  /** Beside an `error`: what a function has returned after its stop. Only its undo gets that. */
   readonly result?: unknown;
   readonly error?: ReportedThrow | undefined;
   readonly again?: 'never' | 'later' | undefined;
@@ -40,10 +41,13 @@ export interface FunctionEnd {
   readonly cannotRead?: string | undefined;
 }
 
-interface Work {
-  readonly undo?: true | undefined;
-  /** It begins with the `all` that follows, and gets no answer of its own. */
+interface Member {
+  /** It begins with the `all` or `race` that follows, and gets no answer of its own. */
   readonly inAll?: true | undefined;
+}
+
+interface Work extends Member {
+  readonly undo?: true | undefined;
 }
 
 export interface SubmitCall extends Work {
@@ -53,19 +57,22 @@ export interface SubmitCall extends Work {
   /** Identifies the child of a plain handler that has neither a key nor an id. */
   readonly nth?: number | undefined;
   readonly detach?: boolean | undefined;
+  readonly repeatable?: boolean | undefined;
   readonly trace?: TraceContext | undefined;
 }
 
 export type Call = { readonly id: number } & (
   | (Work & { readonly do: 'step'; readonly name: unknown; readonly options?: object | undefined })
-  | { readonly do: 'sleep'; readonly name: unknown; readonly duration?: unknown; readonly until?: unknown }
-  | { readonly do: 'signal' | 'changed'; readonly name: unknown; readonly options?: object | undefined }
+  | (Member & { readonly do: 'sleep'; readonly name: unknown; readonly duration?: unknown; readonly until?: unknown })
+  | (Member & { readonly do: 'signal'; readonly name: unknown; readonly options?: object | undefined })
+  | { readonly do: 'changed'; readonly name: unknown; readonly options?: object | undefined }
+  | { readonly do: 'commit' | 'now' }
   | SubmitCall
   /** `child` is from the answer to its submit. */
   | { readonly do: 'result' | 'finished'; readonly child: string }
   | { readonly do: 'cancel'; readonly child: string; readonly options?: CancelDetails | undefined }
-  /** Each item is the id of a call with `inAll`, or a child. */
-  | { readonly do: 'all'; readonly items: readonly (number | string)[] }
+  /** Each item is the id of a call with `inAll`, or a child. An item of a race may have been in an earlier race. */
+  | { readonly do: 'all' | 'race'; readonly items: readonly (number | string)[] }
   | { readonly do: 'write'; readonly write: Write }
   /** The worker has accepted the payload. Later attempts get `changes` back, which only the worker interprets. */
   | { readonly do: 'payload'; readonly changes?: unknown }
@@ -124,7 +131,7 @@ export interface TryRequest {
   readonly attempt: number;
   readonly idempotencyKey: string;
   readonly timeoutMs?: number;
-  readonly undo?: { readonly result?: unknown };
+  readonly undo?: { readonly result?: unknown; readonly stepKey: string };
   readonly stop?: 'timed_out' | 'cancelled';
 }
 

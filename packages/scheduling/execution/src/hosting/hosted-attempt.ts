@@ -23,6 +23,7 @@ import {
   type ExchangeReport,
   START_CALL,
 } from './exchange.ts';
+import { HostedPace } from './hosted-pace.ts';
 import { ProxyHandler } from './proxy-handler.ts';
 import { RemoteTries, toTryId } from './remote-tries.ts';
 
@@ -34,6 +35,8 @@ const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
 const CALL_BYTES = 500;
 /** The time to replay the worker's calls after a hand-over. A timeout before that would fail the attempt, not its step. */
 const CATCH_UP_MS = 5_000;
+/** How long a stopped step with an undo may run on. A thread cannot be stopped, and its undo must not overtake it. */
+const UNDOABLE_GRACE_MS = 5 * 60_000;
 const TAKE_OVER_NOTE =
   '[The task has moved to another console. Output may be missing here; each step keeps its own.]\n';
 
@@ -89,6 +92,7 @@ export class HostedAttempt implements ExchangeHost {
     // Fail the replay, not the pass that runs the undos. The replay repeats the misuse that failed the task, and the
     // worker's report of it may arrive after the undos have begun.
     const onMisuse = (error: Error) => (this.#replay?.undoesFor ?? this.#replay)?.fail(error);
+    const pace = new HostedPace(attempt.journal);
     this.#proxy = new ProxyHandler({
       attempt,
       tries: this.#tries,
@@ -99,13 +103,15 @@ export class HostedAttempt implements ExchangeHost {
       onGivenUp: () => StepExecution.findCaller(this.#replay as Replay)?.discard(),
       onAdopt: () => this.#continueTimeout(),
       takeOverTimeout: () => StepExecution.findCaller(this.#replay as Replay)?.takeOverTimeout(),
+      onUndoable: () => StepExecution.findCaller(this.#replay as Replay)?.extendGrace(UNDOABLE_GRACE_MS),
+      awaitHandler: (arrived) => pace.awaitHandler(this.#replay?.undoesFor ?? (this.#replay as Replay), arrived),
     });
     attempt.onAbort = (error) => {
       this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);
     };
     const proxy = durableHandler({ run: (_: unknown, context) => this.#proxy.run(context) });
     const timeoutLeftMs = Math.min(spec.timeoutMs, Math.max(CATCH_UP_MS, this.#timeoutLeftMs));
-    const replayHooks = { timeoutLeftMs, onPass: (replay: Replay) => this.#onPass(replay) };
+    const replayHooks = { timeoutLeftMs, pace, onPass: (replay: Replay) => this.#onPass(replay) };
     runHandler(
       attempt,
       new Map([[attempt.handler, Object.assign(proxy, { replayHooks }) as unknown as HostedHandler]]),

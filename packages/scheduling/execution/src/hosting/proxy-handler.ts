@@ -1,11 +1,12 @@
 import { type Deferred, deferred, unreachable } from '@reeve/base';
-import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
+import type { DurableHandlerContext, StepContext, UndoContext } from '@reeve/sdk/handlers';
 import type { TaskHandle } from '@reeve/sdk/in-handler';
 import { type MisuseError, misuse } from '../durable/misuse-error.ts';
 import type { StepTimeout } from '../durable/step-execution.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import { toCallError, unwrapEnd } from './call-errors.ts';
 import type { Call, CallAnswer, FunctionEnd, SubmitCall, TryRequest, Write } from './exchange.ts';
+import { ProxyRaces } from './proxy-races.ts';
 import { type RemoteTries, toTryId } from './remote-tries.ts';
 
 const MESSAGE_MAX = 4_096;
@@ -24,6 +25,10 @@ export interface ProxyHandlerOptions {
   /** Called inside a step whose function has been running since another console began it. */
   readonly onAdopt: () => void;
   readonly takeOverTimeout: () => StepTimeout | undefined;
+  /** Called inside a step that has an undo. */
+  readonly onUndoable: () => void;
+  /** Surrounds the wait for the handler's next call. */
+  readonly awaitHandler: (arrived: Promise<void>) => Promise<void>;
   /** Called inside a step whose try the worker has given up. */
   readonly onGivenUp: () => void;
 }
@@ -48,6 +53,7 @@ export class ProxyHandler {
   #cutOff: Extract<Call, { readonly do: 'end' }> | undefined;
   readonly #inAll = new Map<number, OpenCall>();
   readonly #children = new Map<string, TaskHandle<unknown>>();
+  readonly #races = new ProxyRaces();
   readonly #errors = new Map<number, unknown>();
 
   constructor(options: ProxyHandlerOptions) {
@@ -82,7 +88,7 @@ export class ProxyHandler {
         else await this.#answer(context, call);
       }
       this.#arrived = deferred();
-      if (this.#queue.length === 0) await this.#arrived.promise;
+      if (this.#queue.length === 0) await this.#options.awaitHandler(this.#arrived.promise);
     }
   }
 
@@ -105,7 +111,7 @@ export class ProxyHandler {
       case 'step': {
         const { id } = call;
         const options = { ...call.options, ...(call.undo && this.#toUndo(id)) };
-        const run = this.#toFunction(id);
+        const run = this.#toFunction(id, { hasUndo: call.undo === true });
         return context.step(name, run, options);
       }
       case 'sleep':
@@ -116,6 +122,12 @@ export class ProxyHandler {
         return context.waitForSignal(name, { ...call.options });
       case 'changed':
         return context.changed(name, { ...call.options });
+      case 'commit':
+        return context.commit();
+      case 'now':
+        return context.now().then(Number);
+      case 'race':
+        return this.#races.run(context, call.items, (item) => this.#beginMember(context, item));
       case 'submit':
         return this.#submit(context, call);
       case 'result':
@@ -139,11 +151,17 @@ export class ProxyHandler {
     return call === undefined ? this.#failUnknown(item) : this.#begin(context, call);
   }
 
+  #beginMember(context: DurableHandlerContext, item: number | string) {
+    const isStep = typeof item === 'number' && this.#inAll.get(item)?.do === 'step';
+    const begun = this.#beginItem(context, item);
+    return { outcome: 'taskId' in begun ? begun.result() : begun, isStep };
+  }
+
   #submit(context: DurableHandlerContext, call: SubmitCall & { readonly id: number }): Promise<unknown> {
-    const { id, task, childKey, detach, undo } = call;
+    const { id, task, childKey, detach = false, repeatable, undo } = call;
     const { handler, payload, ...given } = task;
     this.trace = call.trace;
-    const options = { ...given, childKey: childKey as string, detach: detach ?? false, ...(undo && this.#toUndo(id)) };
+    const options = { ...given, childKey: childKey as string, detach, repeatable, ...(undo && this.#toUndo(id)) };
     return context.submit(handler as string, payload, options);
   }
 
@@ -154,12 +172,17 @@ export class ProxyHandler {
   }
 
   /** A separate method, so that the closure, which the engine keeps, does not keep the whole call in memory. */
-  #toFunction(call: number) {
-    return (step: StepContext) => this.#runTry({ call }, step);
+  #toFunction(call: number, { hasUndo }: { readonly hasUndo: boolean }) {
+    return (step: StepContext) => {
+      if (hasUndo) this.#options.onUndoable();
+      return this.#runTry({ call }, step);
+    };
   }
 
   #toUndo(call: number) {
-    return { undo: (result: unknown, step: StepContext) => this.#runTry({ call, undo: { result } }, step) };
+    const undo = (result: unknown, step: UndoContext) =>
+      this.#runTry({ call, undo: { result, stepKey: step.stepKey } }, step);
+    return { undo };
   }
 
   async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
@@ -176,6 +199,7 @@ export class ProxyHandler {
     };
     const end = await tries.run({ ...subject, name, step, timeout: takeOverTimeout(), onWrite });
     if (end === undefined) return onGivenUp();
+    if (step.signal.aborted && end.result !== undefined) return end.result;
     if (end.cannotRead === undefined) return this.#end(end);
     onUnreadable(end.cannotRead, 'undo');
     return new Promise(() => {});

@@ -1,0 +1,44 @@
+import { onAbort } from '@reeve/base/signals';
+import { createPace } from '../durable/durable-attempt.ts';
+import type { Journal } from '../durable/journal.ts';
+import type { Pace, Replay } from '../durable/replay.ts';
+
+/**
+ * A local handler reacts to an outcome before it gets the next one. A remote one takes a poll, during which the loser of a race
+ * may end. This pace holds back that outcome and any suspension until the handler's next call, so that all replays agree.
+ */
+export class HostedPace implements Pace {
+  readonly #pace: Pace;
+  /** Present while the handler is between two calls. */
+  #held: (() => void)[] | undefined;
+
+  constructor(journal: Journal) {
+    this.#pace = createPace(journal);
+  }
+
+  readonly afterMicrotasks = (callback: () => void): void => {
+    this.#pace.afterMicrotasks(() => (this.#held === undefined ? callback() : this.#held.push(callback)));
+  };
+
+  readonly pause: Pace['pause'] = (ms, signal) => this.#pace.pause(ms, signal);
+
+  /** Resolves like `arrived`. A cancelled handler that hangs holds up its pass for at most one grace period. */
+  async awaitHandler(replay: Replay, arrived: Promise<void>): Promise<void> {
+    if (replay.openCalls === 0 || replay.over.aborted) return arrived;
+    const ended = new AbortController();
+    const unsubscribe = onAbort(replay.over.signal, () => ended.abort());
+    const held: (() => void)[] = [];
+    this.#held = held;
+    const hold = async () => {
+      do await this.pause(replay.host.graceMs, ended.signal);
+      while (!ended.signal.aborted && !replay.isCancelled);
+      unsubscribe();
+      if (this.#held === held) this.#held = undefined;
+      for (const callback of held) this.afterMicrotasks(callback);
+    };
+    void replay.suspender.work(hold);
+    await arrived;
+    this.#held = undefined;
+    ended.abort();
+  }
+}

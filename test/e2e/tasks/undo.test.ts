@@ -60,7 +60,7 @@ describe('a durable handler in a child process', () => {
     expect([outcome, error?.message]).toEqual(['failed', expect.not.stringContaining('undo')]);
     const undone = ['refund undefined', 'release RESERVE', 'release RESERVE'];
     expect(takeLog()).toEqual(['reserve', 'mail', 'charge', ...undone]);
-    await task.retry();
+    await task.retry({ keep: true });
     await untilWaiting(task);
     await task.cancel({ by: 'ada' });
     expect(await task.finished()).toMatchObject({ outcome: 'cancelled', cancellation: { by: 'ada' } });

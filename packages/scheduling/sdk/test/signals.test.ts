@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
 import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
-import { DISCARDED_CALLS_ENTRY } from '@reeve/tasks/journal';
+import { RUN_END_ENTRY } from '@reeve/tasks/journal';
 import type { Reeve, ShareableTaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -121,7 +121,7 @@ describe('a journal', () => {
     await task.retry();
     expect((await openJournal(task, 1)).opened).toMatchObject({
       record: { firstRun: 0 },
-      entries: [{ name: 'a' }, { name: DISCARDED_CALLS_ENTRY, value: [{ name: 'b' }] }],
+      entries: [{ name: 'a' }, { name: 'b', state: 'pending' }, { name: RUN_END_ENTRY }],
     });
     await stage.finish([task.taskId], { outcome: 'failed' });
     await task.retry({ fresh: true });

@@ -4,7 +4,6 @@ import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '
 import {
   acceptsSignal,
   type BareRefusal,
-  compareReturned,
   decodeRetried,
   decodeSignal,
   encodeSignal,
@@ -18,7 +17,6 @@ import {
   listSignalReceivers,
   type OpenWait,
   parseAnswerName,
-  parseReturnedName,
   parseSignalName,
   type ReceivedSignal,
   readSignalPosition,
@@ -441,18 +439,11 @@ export class SignalStore {
       .flatMap((result, at) => {
         if (!('data' in result)) return [];
         const path = paths[at] as string;
-        const returned = parseReturnedName(path);
         const record = findValue(toRecordResult('signal', result, decodeSignal));
         const { ctime, czxid } = result.stat;
-        return { returned, path, record, sentAt: returned?.receivedAt ?? ctime, czxid: returned ? 0 : czxid };
+        return { path, record, sentAt: ctime, czxid };
       })
-      .sort(
-        (a, b) =>
-          compareReturned(a.returned, b.returned) ||
-          a.czxid - b.czxid ||
-          readSignalPosition(a.path) - readSignalPosition(b.path),
-      )
-      .map(({ returned: _, ...signal }) => signal);
+      .sort((a, b) => a.czxid - b.czxid || readSignalPosition(a.path) - readSignalPosition(b.path));
   }
 }
 

@@ -28,10 +28,6 @@ const failedTry = stepTry.extend({
     .record(z.string(), z.unknown())
     .optional()
     .describe('The error\'s own properties, such as a response body. Requires the "payloads" right.'),
-  undone: z
-    .literal(true)
-    .optional()
-    .describe('It timed out in an earlier run, which then undid the step. Requires the "payloads" right.'),
 });
 
 const step = z

@@ -1,7 +1,7 @@
 import { CHANGE_PREFIX, classifyRecord, findRunEnd, listChildren, toChildRef } from '@reeve/run-log';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
-import { JOURNAL_ENTRIES_MAX, toChildEntryName } from '@reeve/tasks/journal';
+import { JOURNAL_ENTRIES_MAX, PAYLOAD_ENTRY, toChildEntryName } from '@reeve/tasks/journal';
 import { checkName, isRetired } from './arguments.ts';
 import type { Call } from './call.ts';
 import type { LoadedJournal } from './journal.ts';
@@ -85,7 +85,11 @@ export class CodeChanges {
   async #mayHavePassed(): Promise<boolean> {
     const { replay, loaded, release, isNewChildOutcome } = this.#options;
     // With a schema, the payload is recorded before the handler first runs.
-    if (loaded.isNew === true || (loaded.hasSchema === true && loaded.entries.length === 0)) return false;
+    if (
+      loaded.isNew === true ||
+      (loaded.hasSchema === true && !loaded.entries.some(({ name }) => name === PAYLOAD_ENTRY))
+    )
+      return false;
     const { latest } = replay.order;
     if (this.#hasRecordSince(latest.order)) return true;
     const end = findRunEnd(loaded.entries);

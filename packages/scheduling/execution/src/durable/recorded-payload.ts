@@ -2,7 +2,7 @@
 import type { Schema } from '@reeve/sdk/handlers';
 import { checkStored } from '@reeve/sdk/in-handler';
 import type { RecordedPayload } from '@reeve/tasks';
-import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
+import { PAYLOAD_ENTRY, RUN_END_ENTRY } from '@reeve/tasks/journal';
 import type { Journal, LoadedJournal } from './journal.ts';
 import { MisuseError } from './misuse-error.ts';
 import {
@@ -43,7 +43,8 @@ export async function resolvePayload(request: PayloadRequest): Promise<unknown> 
   // A task that began without a schema needs no entry, which saves a write.
   if (!(loaded.hasSchema ?? schema !== undefined)) return input;
   // A journal without `hasSchema` has no payload, and a task that has only waited for its children has no entry either.
-  const hasBegun = loaded.entries.length > 0 || (loaded.hasSchema === undefined && attempt > 1);
+  const hasRun = attempt > 1 || loaded.entries.some(({ name }) => name !== RUN_END_ENTRY);
+  const hasBegun = loaded.hasSchema === undefined && hasRun;
   // A schema may change its input in place.
   const original = copy(input);
   const payload = await (hasBegun ? reconstruct(request) : request.parse());

@@ -1,5 +1,6 @@
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
+import { setTimeout } from '@reeve/base/timers';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import type { JournalEntry, ReplayPosition, TaskError, WakeConditions } from '@reeve/tasks';
@@ -527,6 +528,13 @@ export class Replay {
 
   abortHandler(error: TaskError): void {
     this.#handlerAbort.abort(toAbortReason(error));
+  }
+
+  /** Call it after the pass has ended. A handler that misses the deadline for its next call costs its process. */
+  leaveHandler(): void {
+    if (!this.#isOutsideSteps) return;
+    const waitMs = this.suspender.limit(OUTSIDE_STEPS_MS) + this.host.graceMs;
+    setTimeout(() => this.#isOutsideSteps && this.host.onAbandon(), waitMs).unref();
   }
 
   get #isOutsideSteps(): boolean {

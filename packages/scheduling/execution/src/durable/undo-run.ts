@@ -58,9 +58,11 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
     const taskId = await second.replay.suspender.work(() => findChildId(first, toRunKey(childKey, entry.generation)));
     return undoChild(second, { entry, taskId, undo });
   };
-  return second.start(async () => {
+  const end = await second.start(async () => {
     for (const entry of targets) await second.replay.expose(second.replay.track('work', () => undoOne(entry)));
   });
+  replay.leaveHandler();
+  return end;
 }
 
 /** Hides the task's cancellation, which must interrupt neither an undo nor the replay of a handler that never received it. */

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import { findFinalFailure } from '@reeve/run-log';
 import { durableHandler } from '@reeve/sdk/handlers';
 import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
-import { findFinalFailure, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
 import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import { handBack } from '../durable/hand-back.ts';

@@ -6,23 +6,14 @@ export const ORDER_PREFIX = 'reeve:order ';
 /** The entry that holds the output of the payload schema. Its prefix hides it. */
 export const PAYLOAD_ENTRY = `${ORDER_PREFIX}of the payload`;
 
-/** Places a cancellation among the outcomes. Its value is the number of calls that the handler had made. */
+/** Places a cancellation among the outcomes. */
 export const INTERRUPTION_ENTRY = `${ORDER_PREFIX}of the interruption`;
 
-/** Its value is a `RunEnd`. */
+/** Says which failures the handler's last error names. */
 export const RUN_END_ENTRY = `${ORDER_PREFIX}of the end`;
-
-/** Names the steps of the `catch` or `finally` block that the handler is in. */
-export const OPEN_BLOCK_ENTRY = `${ORDER_PREFIX}of the open block`;
-
-/** Its value is an `EarlierRuns`. */
-export const EARLIER_RUNS_ENTRY = `${ORDER_PREFIX}of earlier runs`;
 
 /** Exists once a task has failed for good or is cancelled, and has steps to undo. */
 export const UNDOING_ENTRY = `${ORDER_PREFIX}of the undo`;
-
-/** Exists if the run has failed because it passed another payload to a child that it keeps. Its value is a `ChangedChild`. */
-export const CHANGED_CHILD_ENTRY = `${ORDER_PREFIX}of the changed child`;
 
 /** By the hash of a step's name, the run that is part of its idempotency key. Only stored journals have it. */
 export const REWIND_ENTRY = `${ORDER_PREFIX}of the rewind`;
@@ -33,16 +24,6 @@ const CHILD_PREFIX = 'reeve:child ';
 /** Whether an entry stands for a step or a wait, and so counts towards `JOURNAL_ENTRIES_MAX`. */
 export function isStepEntry({ name }: { readonly name: string }): boolean {
   return !name.startsWith(ORDER_PREFIX);
-}
-
-/** Whether an entry stands for a step, a wait or a child with an `undo`, from which a retry can begin. */
-export function isRetryStep({ name }: { readonly name: string }): boolean {
-  return !name.startsWith('reeve:') || name.startsWith(CHILD_PREFIX);
-}
-
-/** Whether the value of the entry maps the outcomes of children to their numbers. */
-export function isOrderLog(name: string): boolean {
-  return name.startsWith(ORDER_PREFIX) && /^\d+$/.test(name.slice(ORDER_PREFIX.length));
 }
 
 /** The name of the entry that records the undo of a step. */

@@ -5,19 +5,8 @@ export { isLimitKey, isSerialKey, KEYS_MAX, LIMIT_KEY_RULE } from '../limits/lim
 export { costOfKey, RATE_AMOUNT_MAX } from '../limits/rate.ts';
 export type { CodeStamp, StepLimits, StepWait } from '../records/journal-records.ts';
 export type { JournalEntry, ReceivedSignal, WakeConditions } from '../records/task.ts';
-export * from './caught-warning.ts';
-export * from './change-answers.ts';
-export * from './clean-up.ts';
-export * from './continuations.ts';
-export * from './discarded-calls.ts';
-export * from './discarded-signals.ts';
+export * from './entry-facts.ts';
 export * from './entry-names.ts';
-export * from './kept-outcomes.ts';
-export * from './release-work.ts';
-export * from './resumed-journal.ts';
-export * from './rewind.ts';
-export * from './standing-work.ts';
-export * from './undo.ts';
 
 /** Maximum number of entries in a task's journal. */
 export const JOURNAL_ENTRIES_MAX = 1_000;

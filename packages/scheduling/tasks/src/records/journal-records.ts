@@ -38,8 +38,6 @@ export interface FailedTry extends StepTry {
   readonly stack?: string;
   /** A bounded copy of the error's own properties, such as `status` and `responseBody`, without obvious credentials. */
   readonly fields?: Readonly<Record<string, unknown>>;
-  /** Marks a timed-out try of an earlier run, after which the step's `undo` has succeeded. */
-  readonly undone?: true;
 }
 
 /**

@@ -426,7 +426,6 @@ const failedTry = z.object({
   error: errorDetail,
   stack: z.string().exactOptional(),
   fields: z.record(z.string(), z.unknown()).exactOptional(),
-  undone: z.literal(true).exactOptional(),
 });
 
 const step = z.object({

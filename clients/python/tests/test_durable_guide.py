@@ -14,6 +14,6 @@ def test_the_examples_of_the_guide_pass(tmp_path: Path, monkeypatch: pytest.Monk
     (tmp_path / "durable_guide.py").write_text("\n".join(re.findall(r"```python\n(.*?)```", guide, re.DOTALL)))
     monkeypatch.syspath_prepend(tmp_path)  # pyright: ignore[reportUnknownMemberType]
     tests = [test for name, test in vars(importlib.import_module("durable_guide")).items() if name.startswith("test_")]
-    assert len(tests) == 4
+    assert len(tests) == 5
     for test in tests:
         test()

@@ -118,10 +118,10 @@ const DETAILS = Object.entries({
 const SERVICE_DETAILS = Object.entries({
   'apps/history': ['completeness'],
   'apps/library': [
-    ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from', 'retry-signals'],
+    ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from',],
     ...['code-change-histories', 'code-changes-in-retries'],
     ...['start-reeve', 'step-limits', 'undo-children', 'web/chat-interruptions', 'workflow-branching'],
-    ...['workflow-families', 'workflow-reruns', 'workflow-signals', 'workflow-standing-steps', 'workflow-undo'],
+    ...['workflow-families', 'workflow-signals', 'workflow-standing-steps', 'workflow-undo'],
   ],
   'apps/master': ['fleet-controller', 'key-sweeper'],
   'apps/worker': ['pool-recycling', 'pool-uncaught'],

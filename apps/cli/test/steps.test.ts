@@ -13,15 +13,14 @@ test('renderSteps() lists the failed tries of a step that has succeeded, as plai
   expect(text).not.toContain('\u001b');
 });
 
-test('renderSteps() shows undos, undone steps and hand-written clean-up steps', () => {
+test('renderSteps() shows undos and undone steps', () => {
   const done = { kind: 'step', state: 'succeeded', startedAt: 0 } as const;
   const steps = [
     { ...done, name: 'reserve' },
-    { ...done, name: 'stop', cleanUp: true as const },
     { ...done, name: 'reeve:undo reserve', undoes: 'reserve' },
   ];
   const text = renderSteps(steps, { colors, width: 80 }, { now: 9, isFinished: true });
-  expect(text).toMatch(/^reserve +step +undone.*\nstop +clean-up +succeeded.*\nundo reserve +undo +succeeded/m);
+  expect(text).toMatch(/^reserve +step +undone.*\nundo reserve +undo +succeeded/m);
 });
 
 test('renderSteps() does not show the submit of a child as its success', () => {

@@ -9,7 +9,7 @@ type Steps = WorkflowDefinition['steps'];
 const pass = { handler: 'pass' };
 const fail = { handler: 'fail' };
 const nest = (steps: Steps) => ({ handler: 'workflow:inner', payload: { workflow: { steps } } });
-const NONE = { once: 0, children: 0, rerun: 0, cleanedUp: 0, handled: 0, orphaned: 0, superseded: 0 };
+const NONE = { once: 0, children: 0, rerun: 0, refused: 0, orphaned: 0, superseded: 0 };
 
 const undone = {
   charge: { task: { ...pass, repeat: 'once' } },
@@ -30,8 +30,8 @@ beforeAll(async () => {
         await child.result();
       } catch (error) {
         if (plan === 'child') await (await submit('pass', null, { childKey: 'wallet' })).result();
-        if (['step', 'detached', 'clean-up'].includes(plan)) await step('other', () => 1);
-        if (['undo', 'clean-up', 'throw'].includes(plan)) throw error;
+        if (['step', 'detached'].includes(plan)) await step('other', () => 1);
+        if (['undo', 'throw'].includes(plan)) throw error;
       }
     },
   });
@@ -59,24 +59,24 @@ test.each<[string, Steps, object]>([
   [
     'a step that its fallback replaced',
     { card: { task: fail }, wallet: { fallbackFor: 'card', task: pass } },
-    { handled: 1 },
+    { refused: 1 },
   ],
   [
     'a replaced nested workflow',
     { card: { task: nest({ pay: { task: fail } }) }, wallet: { fallbackFor: 'card', task: pass } },
-    { handled: 2 },
+    { refused: 2 },
   ],
-  ['a step after an undo', undone, { once: 1, handled: 1 }],
+  ['a step after an undo', undone, { once: 1, refused: 1 }],
   [
     'a nested step after an undo',
     { ...undone, ship: { after: 'charge', task: nest({ pack: { task: fail } }) } },
-    { once: 1, handled: 2 },
+    { once: 1, refused: 2 },
   ],
-  ['a step after a clean-up', cleanedUp, { once: 1, cleanedUp: 1 }],
+  ['a step after a clean-up', cleanedUp, { refused: 1, children: 1 }],
   [
     'an allowed failure that a clean-up answered',
     { card: { allowFailure: true, task: fail }, wallet: { after: 'card', run: 'failed', task: pass } },
-    { cleanedUp: 1 },
+    { refused: 1 },
   ],
 ])('a bulk retry leaves out %s', async (_, steps, leftOut) => {
   const preview = await runSteps(steps);
@@ -85,12 +85,9 @@ test.each<[string, Steps, object]>([
 });
 
 test.each<[string, Steps, number]>([
-  ['the items within failuresMax', { items, tidy: { after: 'items', run: 'finished', task: pass } }, 2],
-  ['the items of a step that needed no fallback', { items, other: { fallbackFor: 'items', task: pass } }, 2],
-  ['an allowed failure', { mail: { allowFailure: true, task: fail }, ship: { after: 'mail', task: pass } }, 1],
-  ['the step of a workflow that only failed', { ship: { task: fail } }, 1],
+  ['no item within failuresMax', { items }, 0],
+  ['no step without its workflow', { ship: { task: fail } }, 0],
   ['a failed undo, but not the step', { ...undone, refund: { undoes: 'charge', task: fail } }, 1],
-  ['a failed clean-up, but not the step', { ...undone, refund: { after: 'ship', run: 'failed', task: fail } }, 1],
 ])('a bulk retry selects %s', async (_, steps, tasks) => {
   expect(await (await runSteps(steps))({ handler: 'fail' })).toMatchObject({ tasks });
 });
@@ -103,40 +100,13 @@ test('a bulk retry counts an undone nested workflow and its step as children of 
   expect(await preview()).toEqual({ ...NONE, tasks: 1, children: 2 });
 });
 
-test('includeCleanedUp selects a step after a clean-up, but only its id retries one after an undo', async () => {
-  const options = { includeCleanedUp: true };
-  expect(await (await runSteps(cleanedUp))({}, options)).toMatchObject({ tasks: 1 });
-  expect(await (await runSteps(undone))({}, options)).toMatchObject({ tasks: 0, handled: 1 });
-  const [ship] = (await reeve.tasks.list({ handler: 'fail' }, { limit: 1 })).tasks;
-  await expect(reeve.task(ship?.taskId ?? '').retry()).resolves.toMatchObject({ taskId: ship?.taskId });
-});
-
-test.each([
-  ['step', { handled: 1 }],
-  ['child', { handled: 1 }],
-  ['undo', { handled: 1 }],
-  ['clean-up', { cleanedUp: 1 }],
-  ['ignore', { tasks: 1 }],
-  ['throw', { tasks: 1 }],
-  ['detached', { tasks: 1 }],
-])('a bulk retry of the failed child of a durable parent with the plan %s gives %j', async (plan, counts) => {
-  const preview = await run((options) => reeve.submit('saga', plan, options));
-  expect(await preview({ handler: 'fail' })).toEqual({ ...NONE, tasks: 0, ...counts });
-});
-
-test.each([
-  ['step', true],
-  ['undo', true],
-  ['clean-up', true],
-  ['throw', false],
-  ['detached', false],
-])('a retry by id of the failed child of a durable parent with the plan %s warns: %s', async (plan, warns) => {
-  const parent = await reeve.submit('saga', plan);
-  await parent.finished();
-  const [child] = (await reeve.tasks.list({ parent: parent.taskId, handler: 'fail' })).tasks;
-  const { warning } = await reeve.task(child?.taskId ?? '').retry();
-  expect(warning).toEqual(warns ? expect.stringContaining(parent.taskId) : undefined);
-});
+test.each(['step', 'child', 'undo', 'ignore', 'throw', 'detached'])(
+  'a bulk retry refuses a failed child that its durable parent has received, with the plan %s',
+  async (plan) => {
+    const preview = await run((options) => reeve.submit('saga', plan, options));
+    expect(await preview({ handler: 'fail' })).toEqual({ ...NONE, tasks: 0, refused: 1 });
+  },
+);
 
 test.each<[string, (options: object) => Promise<TaskHandle>, object]>([
   [

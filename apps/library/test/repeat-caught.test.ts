@@ -7,7 +7,7 @@ const startWorker = shareServer();
 const ITEMS = ['a', 'b', 'c', 'd'];
 
 /** Runs a batch in which `a` and `c` fail. The step that logs a failure looks like a fallback. */
-async function runBatch(kind: string, { throwsCount = true, hasUndo = false } = {}) {
+async function runBatch(kind: string, { throwsCount = true } = {}) {
   const sent: string[] = [];
   const down = new Set(['a', 'c']);
   const send = (item: string) => {
@@ -26,7 +26,7 @@ async function runBatch(kind: string, { throwsCount = true, hasUndo = false } = 
           await step(`log ${item}`, () => null);
         }
       }
-      await step('report', () => send('report'), hasUndo ? { undo: () => {} } : {});
+      await step('report', () => send('report'));
       if (failed > 0 && throwsCount) throw new Error(`${failed} items have failed`);
       return failed;
     },
@@ -42,20 +42,20 @@ describe.each(['steps', 'children'])('retry({ repeatCaught }) of a batch of %s',
   test.each([true, false])('repeats only the failed items (the handler throws: %s)', async (throwsCount) => {
     const { task, sent, down } = await runBatch(kind, { throwsCount });
     down.clear();
-    const { warning = '' } = await task.retry({ repeatCaught: true });
-    expect(warning).toContain(kind === 'steps' ? 'of step "a", step "c"' : 'of several children');
-    expect(warning).toContain('such as step "log a", step "report", step "log c"');
+    const { reopen, kept } = await task.retry({ repeatCaught: true });
+    expect(reopen.map(({ name }) => name)).toEqual(kind === 'steps' ? ['a', 'c'] : ['child a', 'child c']);
+    expect(kept.map(({ name }) => name)).toContain('report');
     expect(await task.result()).toBe(0);
     expect(sent.sort()).toEqual(['a', 'c']);
   });
 
-  test('does not apply to the next retry, whose warning names the option', async () => {
+  test('does not apply to the next retry', async () => {
     const { task, sent, down } = await runBatch(kind);
     down.delete('a');
     await task.retry({ repeatCaught: true });
     await expect(task.result()).rejects.toThrow('1 items');
     down.clear();
-    expect((await task.retry()).warning).toContain('--repeat-caught');
+    await task.retry();
     await expect(task.result()).rejects.toThrow('1 items');
     await task.retry({ repeatCaught: true });
     expect(await task.result()).toBe(0);
@@ -70,38 +70,19 @@ describe.each(['steps', 'children'])('retry({ repeatCaught }) of a batch of %s',
     await task.cancel({ force: true });
     await task.finished();
     await reeve.queues.resume('default');
-    expect((await task.retry()).warning).toContain('repeats the failure');
+    await task.retry();
     expect(await task.result()).toBe(0);
     expect(new Set(sent)).toEqual(new Set(['a', 'c']));
   });
 });
 
-test('a plain retry does not advise repeatCaught where that is refused', async () => {
-  const { task } = await runBatch('steps', { throwsCount: false, hasUndo: true });
-  await task.retry();
-  await task.finished();
-  const { warning } = await task.retry();
-  expect(warning).toContain('keeps the failure');
-  expect(warning).not.toContain('--repeat-caught');
-});
-
-test('retry({ repeatCaught }) is refused with another start, in bulk, for other kinds of tasks, and where it could undo a success', async () => {
-  const { reeve, task } = await runBatch('steps', { throwsCount: false, hasUndo: true });
-  const plain = await reeve.submit('send', 'b');
-  await plain.finished();
-  const flow = await reeve.workflows.submit('flow', { steps: { one: { task: { handler: 'send', payload: 'a' } } } });
-  await flow.finished();
-  const options = { repeatCaught: true, by: 'ada' };
-  for (const [reason, retry] of [
-    ['cannot be combined', () => task.retry({ ...options, fresh: true })],
-    ['cannot be combined', () => task.retry({ ...options, from: 'b' })],
-    ['repeatCaught', () => reeve.tasks.retry({ handler: ['batch'] }, options)],
-    ['does not apply', () => flow.retry(options)],
-    ['does not apply', () => plain.retry(options)],
-    ['would undo', () => task.retry(options)],
-  ] as const)
-    await expect(retry()).rejects.toMatchObject({
-      code: 'invalid_argument',
-      message: expect.stringContaining(reason),
-    });
+test('a bulk retry takes repeatCaught', async () => {
+  const { reeve, task, down } = await runBatch('steps');
+  down.clear();
+  const filter = { handler: 'batch', since: (await task.describe()).spec.submittedAt };
+  await expect(reeve.tasks.retry(filter, { repeatCaught: true, fresh: true })).rejects.toMatchObject({
+    code: 'invalid_argument',
+  });
+  expect(await reeve.tasks.retry(filter, { repeatCaught: true })).toMatchObject({ done: 1 });
+  expect(await task.result()).toBe(0);
 });

@@ -46,19 +46,6 @@ const approval = durableHandler({
   },
 });
 
-/** Reads one more message after each retry. */
-let messagesToRead = 2;
-
-const inbox = durableHandler({
-  run: async (_: null, { step, waitForSignal }) => {
-    const count = await step('count', () => messagesToRead++);
-    const messages: unknown[] = [];
-    for (let at = 0; at < count; at += 1)
-      messages.push((await waitForSignal(`message ${at} of ${count}`, { signals: ['message'] }))?.payload);
-    return messages;
-  },
-});
-
 const booking = durableHandler({
   run: async (order: string, { step, submit }) => {
     const act =
@@ -75,7 +62,7 @@ let reeve: Reeve;
 let connect: string;
 
 beforeAll(async () => {
-  const started = await startReeve({ handlers: { checkout, approval, inbox, booking, part }, onError: () => {} });
+  const started = await startReeve({ handlers: { checkout, approval, booking, part }, onError: () => {} });
   atTestEnd(started.stop);
   ({ reeve, connect } = started);
 });
@@ -116,41 +103,22 @@ test('retry({ from }) repeats what has built on an undone step, and undoes the n
   broken.add('e ticket');
   const task = await reeve.submit('booking', 'e');
   await task.finished();
-  expect((await task.retry({ from: 'reserve' })).warning).toBeUndefined();
+  await task.retry({ from: 'reserve' });
   await task.finished();
   expect([listEffects('e'), countKeys('e')]).toEqual(['reserve print ticket release reserve print ticket release', 8]);
 });
 
-test('retry({ from }) delivers the signals of discarded waits again, ahead of the pending ones', async () => {
-  const task = await reeve.submit('inbox', null, { delayMs: 60_000 });
-  for (const payload of [1, 2, 3, 4]) await task.sendSignal('message', payload, { id: `${payload}` });
-  await task.start();
-  expect(await task.result()).toEqual([1, 2]);
-  const { kept } = await task.retry({ from: 'count' });
-  expect(kept?.map(({ name }) => name)).toEqual(['message 0 of 2', 'message 1 of 2', 'message']);
-  expect(await task.result()).toEqual([1, 2, 3]);
-  const filter = { handler: 'inbox', state: 'succeeded' } as const;
-  const warning = expect.stringContaining(`"message 0 of 3" of task ${task.taskId}`);
-  expect(await reeve.tasks.retry(filter, { from: 'count' })).toMatchObject({ done: 1, warning });
-  expect(await task.result()).toEqual([1, 2, 3, 4]);
-});
-
-test('retry({ from }) names and discards an answer, and the signal of the wait that it begins with', async () => {
+test('retry({ from }) retains a later signal, and waits again for an answer or for the wait that it names', async () => {
   const task = await reeve.submit('approval', null);
-  const untilOpen = async () => {
-    for await (const event of task.events({ waits: true }))
-      if (event.type === 'waits' && event.waits.length > 0) return;
-  };
-  await untilOpen();
-  await task.sendSignal('approve', 'old', { wait: 'approve', id: 'ada' });
+  await task.sendSignal('approve', 'plain');
   await task.result();
-  const filter = { handler: 'approval', state: 'succeeded' } as const;
-  const { warning } = await reeve.tasks.retry(filter, { from: 'draft', dryRun: true });
-  expect(warning).toContain(`"approve" of task ${task.taskId}`);
-  for (const from of ['draft', 'approve']) {
-    const { awaitedAgain } = await task.retry({ from });
-    expect(awaitedAgain).toEqual([{ taskId: task.taskId, step: 'approve', signals: ['approve'] }]);
-    await task.sendSignal('approve', from, { id: 'ada' });
+  expect((await task.retry({ from: 'draft' })).kept).toMatchObject([{ name: 'approve' }]);
+  expect(await task.result()).toBe('plain');
+  for (const from of ['approve', 'draft']) {
+    await task.retry({ from });
+    await untilWaiting(task.taskId, 'approve');
+    const [wait = 'approve'] = (await task.describe()).waits ?? [];
+    await task.sendSignal('approve', from, { wait });
     expect(await task.result()).toBe(from);
   }
 });
@@ -177,7 +145,7 @@ test('retry({ from }) starts the step of a workflow over', async () => {
   expect(listEffects('d')).toBe('one two two');
 });
 
-test('fromRelease names the workflows with a step on the release, and how to repair them', async () => {
+test('fromRelease repairs the steps of a workflow that have run on the release', async () => {
   const queue = 'flows';
   const worker = await runWorker({ connect, release: 'bad', queues: [queue], handlers: { part }, signals: [] });
   const run = (name: string) => ({ handler: 'part', payload: ['e', name] });
@@ -190,12 +158,14 @@ test('fromRelease names the workflows with a step on the release, and how to rep
   const [affected, other] = [await submit({ queue }), await submit({})];
   await Promise.all([affected.result(), other.result()]);
   await worker.drain();
+  const fixed = await runWorker({ connect, release: 'fixed', queues: [queue], handlers: { part }, signals: [] });
+  atTestEnd(() => fixed.stop());
+  effects.delete('e');
   const options = { fromRelease: 'bad' };
-  const { tasks, warning } = await reeve.tasks.retry({ handler: 'workflow:mixed', state: 'succeeded' }, options);
-  expect(tasks).toBe(0);
-  expect(warning).toContain(`1 has had steps on the release, first: "two" of task ${affected.taskId}. Repair each`);
-  expect((await reeve.tasks.retry({ handler: 'approval' }, options)).warning).toBeUndefined();
-  await expect(affected.retry(options)).rejects.toThrow('is a workflow');
+  const repair = () => reeve.tasks.retry({ handler: 'workflow:mixed', state: 'succeeded' }, options);
+  expect(await repair()).toMatchObject({ done: 1 });
+  await affected.result();
+  expect([listEffects('e'), await repair()]).toMatchObject(['two', { tasks: 0 }]);
 });
 
 test('a bulk retry with fromRelease repairs each task from its first step of that release', async () => {
@@ -229,11 +199,10 @@ test('a bulk retry with fromRelease repairs each task from its first step of tha
   await bad.drain();
   const fixed = await deploy('v3');
   atTestEnd(() => fixed.stop());
-  const warning =
-    'These steps have completed, and run again without being undone: "price" (2 tasks), "quote" (1 task).';
+  const warning = 'These calls have succeeded, and run again: "price" (2 tasks), "quote" (1 task).';
   expect(await reeve.tasks.retry({}, { fromRelease: 'v2', dryRun: true })).toMatchObject({ tasks: 2, warning });
   const fromPrice = await reeve.tasks.retry({ queue: 'repair' }, { from: 'price', dryRun: true });
-  expect(fromPrice.warning).toContain('undone: "price" (3 tasks).');
+  expect(fromPrice.warning).toContain('again: "price" (3 tasks).');
   expect(await reeve.tasks.retry({}, { fromRelease: 'v2' })).toMatchObject({ tasks: 2, done: 2, warning });
   await Promise.all([old.result(), recent.result()]);
   expect(['old', 'recent', 'other'].map(listEffects)).toEqual([
@@ -316,22 +285,11 @@ async function deployShop(queue: string, release: string) {
         throw new DoNotRetry('late');
       await act(order, context, 'ship');
     }),
-    refunding: define(async (order, context) => {
-      await context.step('charge', () => {}, { undo: () => {} });
-      try {
-        await context.waitForSignal('go');
-        await context.step('check', requireFixed);
-      } catch (error) {
-        await act(order, context, 'refund');
-        throw error;
-      }
-    }),
     billing: define(async (order, context) => {
       await act(order, context, 'open');
       await call(order, context, 'rate');
       await context.step('check', requireFixed);
     }),
-    asking: define(async (order, context) => void (await call(order, context, 'quote'))),
     stepless: define(async () => requireFixed()),
     chat: define(async (order, context) => {
       const message = await context.waitForSignal('message');
@@ -380,28 +338,12 @@ test.each([
   expect((await reeve.tasks.retry({ queue, state: 'succeeded' }, { fromRelease: 'bad' })).tasks).toBe(0);
 });
 
-test('fromRelease revives no cancelled task, and names the clean-ups that make it leave a task out', async () => {
-  const queue = 'cancelled';
-  const { tasks, bad } = await beginOnGood(queue, ['refunding', 'refunding']);
-  const [cancelled, refunded] = tasks;
-  const parent = await reeve.submit('asking', 'asking', { queue });
-  let childId: string | undefined;
-  while (childId === undefined) childId = (await reeve.tasks.list({ parent: parent.taskId })).tasks[0]?.taskId;
-  await Promise.all([cancelled.cancel(), refunded.sendSignal('go'), reeve.task(childId).cancel()]);
-  await Promise.all([...tasks, parent].map((task) => task.finished()));
-  await bad.drain();
-  expect(listEffects('cancelled 0')).toBe('refund@bad');
-  const options = { fromRelease: 'bad' };
-  await expect(cancelled.retry(options)).rejects.toThrow('no work of release "bad"');
-  await expect(reeve.tasks.retry({ queue, state: ['failed', 'cancelled'] }, options)).rejects.toThrow('by filter');
-  const { warning, ...result } = await reeve.tasks.retry({ queue }, options);
-  expect(result).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 1 } });
-  expect(warning).toContain(`"refund" of task ${refunded.taskId}`);
-  expect(warning).toContain(`${parent.taskId} (child ${childId})`);
-  expect((await reeve.tasks.retry({ queue }, { ...options, includeCleanedUp: true, dryRun: true })).tasks).toBe(1);
+test('fromRelease selects no cancelled task by filter', async () => {
+  const filter = { state: ['failed', 'cancelled'] } as const;
+  await expect(reeve.tasks.retry(filter, { fromRelease: 'bad' })).rejects.toThrow('by filter');
 });
 
-test('fromRelease does not count the children that an earlier repair has replaced', async () => {
+test('fromRelease does not select the children that an earlier repair has replaced', async () => {
   const queue = 'replaced';
   const bad = await deployShop(queue, 'bad');
   const task = await reeve.submit('billing', 'billing', { queue });
@@ -409,12 +351,10 @@ test('fromRelease does not count the children that an earlier repair has replace
   await bad.drain();
   await deployShop(queue, 'fixed');
   const repair = () => reeve.tasks.retry({ queue, state: ['succeeded', 'failed'] }, { fromRelease: 'bad' });
-  const warning = expect.stringMatching(
-    /submitted again, which repeats any work of theirs that is in place: "\w+" \(1 task\)/,
-  );
+  const warning = expect.stringContaining('"child rate" (1 task)');
   expect(await repair()).toMatchObject({ done: 1, leftOut: { children: 1 }, warning });
   await task.result();
-  expect(await repair()).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
+  expect(await repair()).toMatchObject({ tasks: 0 });
 });
 
 test('fromRelease repairs the descendants under their ids, and repeats only what followed their results', async () => {
@@ -434,14 +374,14 @@ test('fromRelease repairs the descendants under their ids, and repeats only what
   await deployShop(queue, 'fixed');
   const repair = (filter: object) =>
     reeve.tasks.retry({ queue, state: ['succeeded', 'failed'], ...filter }, { fromRelease: 'bad' });
-  expect(await repair({ handler: 'quote' })).toMatchObject({ tasks: 0, leftOut: { handled: 1, children: 0 } });
-  expect(await repair({})).toMatchObject({ tasks: 2, done: 2, leftOut: { handled: 0, children: 3 } });
+  expect(await repair({ handler: 'quote' })).toMatchObject({ tasks: 0, leftOut: { refused: 1, children: 0 } });
+  expect(await repair({})).toMatchObject({ tasks: 2, done: 2, leftOut: { refused: 0, children: 3 } });
   await Promise.all([sale.result(), undoing.result()]);
   expect(listEffects('sale')).toBe(
     'open@good hold@good rate@bad price@bad charge-1@bad rate@fixed price@fixed charge-100@fixed',
   );
   expect(listEffects('undoing')).toBe('seat@good rate@bad charge-1@bad seat@fixed rate@fixed charge-100@fixed');
-  expect(await repair({})).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
+  expect(await repair({})).toMatchObject({ tasks: 0 });
 });
 
 test('fromRelease repairs each failure once, whether the states are retried together or in turn', async () => {
@@ -466,7 +406,7 @@ test('fromRelease repairs each failure once, whether the states are retried toge
   ]);
 });
 
-test('fromRelease revives the oldest holder of a key, and names the others each time', async () => {
+test('fromRelease revives the oldest holder of a key', async () => {
   const queue = 'chats';
   const bad = await deployShop(queue, 'bad');
   const taskIds: string[] = [];
@@ -477,11 +417,10 @@ test('fromRelease revives the oldest holder of a key, and names the others each 
   }
   await bad.drain();
   await deployShop(queue, 'fixed');
-  const [oldest = '', ...others] = taskIds;
+  const [oldest = ''] = taskIds;
   for (const done of [1, 0]) {
     const result = await reeve.tasks.retry({ queue }, { fromRelease: 'bad' });
     expect(result).toMatchObject({ done, failed: 2 });
-    expect(result.warning).toContain(others.map((taskId) => `${taskId} (holder ${oldest})`).join(', '));
   }
   await reeve.task(oldest).sendSignal('end');
   await reeve.task(oldest).result();
@@ -522,7 +461,7 @@ test('fromRelease counts only the at-most-once tasks of that release as left out
   expect(await preview({})).toMatchObject({ tasks: 1, leftOut: { once: 3 } });
 });
 
-test('fromRelease does not count an at-most-once child that an earlier repair has replaced', async () => {
+test('fromRelease repeats an at-most-once child only on request, and once', async () => {
   const queue = 'once-child';
   const deploy = (release: string) => {
     const parent = durableHandler({
@@ -544,7 +483,7 @@ test('fromRelease does not count an at-most-once child that an earlier repair ha
   expect(await repair({})).toMatchObject({ tasks: 0, leftOut: { once: 2 } });
   expect(await repair({ includeOnce: true })).toMatchObject({ done: 1 });
   await task.result();
-  expect(await repair({})).toMatchObject({ tasks: 0, leftOut: { once: 0 } });
+  expect(await repair({ includeOnce: true })).toMatchObject({ tasks: 0 });
 });
 
 test('from counts only the at-most-once tasks with that step as left out', async () => {

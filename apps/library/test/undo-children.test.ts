@@ -1,6 +1,5 @@
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
-import { deferred } from '@reeve/base';
-import { durableHandler, type Reeve, type TaskId } from '@reeve/sdk';
+import { durableHandler, type Reeve } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
@@ -56,28 +55,6 @@ const quote = durableHandler({
   },
 });
 
-interface Trip {
-  readonly child: string;
-  /** `seat` stands for the result of the step "reserve". */
-  readonly payload: unknown;
-  readonly hasUndo?: boolean;
-}
-
-let submitted = deferred<TaskId>();
-let begun = deferred();
-
-const trip = durableHandler({
-  async run({ child, payload, hasUndo }: Trip, { step, submit }) {
-    const reserve = () => (broken === 'reserve' ? Promise.reject(new Error('Sold out')) : `seat ${++seats}`);
-    const seat = await step('reserve', reserve, { undo: () => {} });
-    await step('insure', () => 'policy', { undo: () => {} });
-    const options = { childKey: 'leg', ...(hasUndo && { undo: () => {} }) };
-    const leg = await submit(child, payload === 'seat' ? seat : payload, options);
-    submitted.resolve(leg.taskId);
-    return leg.result();
-  },
-});
-
 const tour = durableHandler({
   async run(_: null, { step, submit }) {
     await step('reserve', () => ++seats, { undo: (seat) => ran.push(`release seat ${seat}`) });
@@ -88,47 +65,6 @@ const tour = durableHandler({
   },
 });
 
-const subscribe = durableHandler({
-  async run(_: null, { step }) {
-    const plan = () => (broken === 'reserve' ? Promise.reject(new Error('no')) : 'card');
-    await step('plan', plan, { undo: () => {} });
-    await step('charge', () => {}, { undo: () => Promise.reject(new Error('no')) });
-    throw new Error('no');
-  },
-});
-
-const approve = durableHandler({
-  async run(_: null, { step, waitForSignal }) {
-    await waitForSignal('ok');
-    await step('mail', () => {});
-    await step('hold', () => {}, { undo: () => {} });
-    return step('print', () => ticket('any'));
-  },
-});
-
-const refund = durableHandler({
-  async run(_: null, { step }) {
-    await step('charge', () => {}, { undo: () => Promise.reject(new Error('no')) });
-    return step('print', () => ticket('any'));
-  },
-});
-
-/** Waits for the cancellation if it has the first seat. */
-async function hang(seat: string, { signal }: { signal: AbortSignal }): Promise<string> {
-  begun.resolve();
-  if (seat === 'seat 1') await new Promise((resolve) => signal.addEventListener('abort', resolve));
-  return seat;
-}
-
-/** Is cancelled in front of its step, or inside it. */
-const pause = (where: 'before' | 'before undo' | 'inside') =>
-  durableHandler({
-    async run(seat: string, context) {
-      if (where !== 'inside') await hang(seat, context);
-      return context.step('hold', (step) => hang(seat, step), where === 'before undo' ? { undo: () => {} } : {});
-    },
-  });
-
 function ticket(text: string): string {
   ran.push(`print ${text}`);
   if (broken === 'ticket') throw new Error('The printer is down');
@@ -136,10 +72,7 @@ function ticket(text: string): string {
 }
 
 beforeAll(async () => {
-  const pauses = { before: pause('before'), 'before-undo': pause('before undo'), inside: pause('inside') };
-  const hangs = (seat: string, context: { signal: AbortSignal }) =>
-    hang(seat, context).then(() => context.signal.throwIfAborted());
-  const handlers = { approve, book, deliver, hangs, quote, refund, saga, subscribe, ticket, tour, trip, ...pauses };
+  const handlers = { book, deliver, quote, saga, ticket, tour };
   const cluster = await startReeve({ handlers });
   atTestEnd(cluster.stop);
   reeve = cluster.reeve;
@@ -147,7 +80,6 @@ beforeAll(async () => {
 
 beforeEach(() => {
   seats = 0;
-  [submitted, begun] = [deferred<TaskId>(), deferred()];
 });
 
 async function failOnce(plan: Plan, fault: typeof broken) {
@@ -161,18 +93,18 @@ async function failOnce(plan: Plan, fault: typeof broken) {
 
 test('a retry runs a failed child after the undone step, with its new result', async () => {
   const task = await failOnce('seat', 'ticket');
-  expect((await task.retry()).kept).toBeUndefined();
+  await task.retry();
   expect([await task.result(), ran.splice(0)]).toEqual([
     ['seat 2', 'seat 2'],
     ['seat 2', 'print seat 2'],
   ]);
 });
 
-test('a retry undoes a resumed child before the step in front of it, which has run again', async () => {
+test('a retry undoes the new task of an undone child before the step in front of it, which has run again', async () => {
   broken = 'ticket';
   const task = await reeve.submit('tour', null);
   await task.finished();
-  expect(ran.splice(0)).toEqual(['print any', 'release seat 1']);
+  expect(ran.splice(0)).toEqual(['print any', 'shred', 'release seat 1']);
   broken = undefined;
   await task.retry();
   await task.finished();
@@ -183,16 +115,17 @@ test('a failed child waits for the undone step also if a retry has not got past 
   const task = await failOnce('seat', 'ticket');
   broken = 'reserve';
   await task.retry();
-  expect([(await task.finished()).outcome, ran]).toEqual(['failed', []]);
+  expect([(await task.finished()).outcome, ran.splice(0)]).toEqual(['failed', ['release undefined']]);
   broken = undefined;
   await task.retry();
   await task.result();
   expect(ran.splice(0)).toEqual(['seat 2', 'print seat 2']);
 });
 
-test('a retry resumes a failed durable child after the undone step', async () => {
+test('a retry keeps the steps of a failed child behind an undone step only on request', async () => {
   const task = await failOnce('durable', 'ticket');
-  await task.retry();
+  await expect(task.retry()).rejects.toMatchObject({ facts: { inPlace: [{ name: 'child ticket' }] } });
+  await task.retry({ keep: true });
   expect([await task.result(), ran.splice(0)]).toEqual([
     ['seat 2', 'any'],
     ['seat 2', 'print any'],
@@ -222,119 +155,31 @@ test.each<[string, Plan, typeof broken]>([
   ['a succeeded child whose payload is the same', 'constant', 'end'],
 ])('a retry resumes with %s', async (_, plan, fault) => {
   const task = await failOnce(plan, fault);
-  const { kept = [] } = await task.retry();
+  const { kept } = await task.retry({ keep: plan !== 'first' });
   expect(kept.map(({ kind, name }) => `${kind} ${name}`)).toEqual(
-    plan === 'first' ? [] : ['step label', 'child ticket'],
+    plan === 'first' ? [] : ['step label', 'child child ticket'],
   );
   expect(await task.result()).toEqual(['seat 2', 'any']);
   ran.length = 0;
 });
 
-test('a bulk retry leaves out a task that would keep a signal after an undone step, and a retry by id names it', async () => {
+test('a retry that would discard a signal is refused, by id and in bulk', async () => {
   const task = await reeve.submit('quote', null);
   await task.sendSignal('review');
   await task.finished();
-  const filter = { handler: 'quote' };
-  expect(await reeve.tasks.retry(filter)).toMatchObject({ done: 0, leftOut: { cleanedUp: 1 } });
-  expect(await reeve.tasks.retry(filter, { includeCleanedUp: true, dryRun: true })).toMatchObject({ tasks: 1 });
-  expect(await task.retry()).toMatchObject({
-    kept: [{ taskId: task.taskId, kind: 'signal', name: 'review', after: 'offer' }],
-    warning: expect.stringMatching(/"offer" runs again.*signal "review".*--fresh/),
-  });
+  expect(await reeve.tasks.retry({ handler: 'quote' })).toMatchObject({ done: 0, leftOut: { refused: 1 } });
+  await expect(task.retry()).rejects.toMatchObject({ facts: { inPlace: [{ name: 'review' }, { name: 'book' }] } });
+  expect(await reeve.tasks.retry({ handler: 'quote' }, { keep: true })).toMatchObject({ done: 1 });
   expect(await task.result()).toBe(2);
 });
 
 test.each<[string, Plan, typeof broken]>([
   ['succeeded child', 'seat', 'end'],
   ['failed child with recorded steps', 'durable seat', 'ticket'],
-])('a retry fails if a %s was given the undone result, and the next one has to start over', async (_, plan, fault) => {
+])('a retry is refused if a %s was given the undone result, and `from` replaces it', async (_, plan, fault) => {
   const task = await failOnce(plan, fault);
-  await task.retry();
-  const { error } = await task.finished();
-  expect(error).toMatchObject({ code: 'step_changed', message: expect.stringMatching(/"ticket".*"reserve".*--fresh/) });
-  expect(ran.splice(0)).toEqual(['seat 2', 'release seat 2']);
-  await expect(task.retry()).rejects.toMatchObject({
-    code: 'task_not_resumable',
-    message: expect.stringMatching(/--from "reserve".*--fresh/),
-  });
+  await expect(task.retry()).rejects.toMatchObject({ code: 'retry_refused' });
   await task.retry({ from: 'reserve' });
-  expect(await task.result()).toEqual(['seat 3', 'seat 3']);
+  expect(await task.result()).toEqual(['seat 2', 'seat 2']);
   ran.length = 0;
-});
-
-const APPROVAL = {
-  steps: { ok: { signal: 'ok' }, print: { after: 'ok', task: { handler: 'ticket', payload: 'any' } } },
-};
-
-test.each<[string, Trip, string[]]>([
-  ['child', { child: 'approve', payload: null }, ['mail']],
-  ['child with an undo', { child: 'approve', payload: null, hasUndo: true }, ['mail']],
-  [
-    'workflow',
-    { child: 'workflow:leg', payload: { input: null, workflow: { version: 3, ...APPROVAL } }, hasUndo: true },
-    [],
-  ],
-])(
-  'a retry names what a failed %s keeps behind an undone step, and a bulk retry leaves the task out',
-  async (_, plan, names) => {
-    broken = 'ticket';
-    const task = await reeve.submit('trip', plan, { tags: { test: 'kept' } });
-    const taskId = await submitted.promise;
-    await reeve.task(taskId).sendSignal('ok');
-    // The second run does not get to the child.
-    for (const fault of ['reserve', undefined] as const) {
-      await task.finished();
-      expect(await reeve.tasks.retry({ tags: { test: 'kept' }, handler: 'trip' })).toMatchObject({
-        done: 0,
-        leftOut: { cleanedUp: 1 },
-      });
-      broken = fault;
-      const { kept = [], awaitedAgain, warning } = await task.retry();
-      expect(kept).toEqual(names.map((name) => ({ taskId, kind: 'step', name, after: 'reserve' })));
-      expect(awaitedAgain).toEqual([{ taskId, step: 'ok', signals: ['ok'], kind: 'uncertain' }]);
-      expect(warning).toContain(`"ok" of task ${taskId}`);
-    }
-    await task.result();
-    ran.length = 0;
-  },
-);
-
-test.each<[string, string, string | undefined]>([
-  ['a plain child that was running', 'hangs', 'step_changed'],
-  ['a child inside a step', 'inside', 'step_changed'],
-  ['a child in front of a step', 'before', undefined],
-  ['a child in front of a step with an undo', 'before-undo', undefined],
-])('after the cancellation of %s (%s), a retry with another payload has the error %s', async (_, child, code) => {
-  const task = await reeve.submit('trip', { child, payload: 'seat', hasUndo: true });
-  await begun.promise;
-  await task.cancel();
-  await task.finished();
-  await task.retry();
-  const { error, result } = await task.finished();
-  const changed = { code, message: expect.stringContaining('--from "reserve"') };
-  expect(error ?? result).toEqual(code === undefined ? 'seat 2' : expect.objectContaining(changed));
-});
-
-test('a retry says that an undo in a child did not complete', async () => {
-  broken = 'ticket';
-  const task = await reeve.submit('trip', { child: 'refund', payload: null });
-  await task.finished();
-  broken = undefined;
-  const { notUndone, warning } = await task.retry();
-  expect(notUndone).toMatchObject([{ step: 'charge' }]);
-  expect(warning).toMatch(/The step "undo charge" of task \S+ did not complete/);
-  expect(warning).not.toContain('reversed');
-  await task.result();
-  ran.length = 0;
-});
-
-test('a retry names a failed undo also if the retry before it has failed in the undone step', async () => {
-  broken = undefined;
-  const task = await reeve.submit('subscribe', null);
-  await task.finished();
-  broken = 'reserve';
-  for (const _ of [1, 2]) {
-    expect((await task.retry()).notUndone).toEqual([{ taskId: task.taskId, step: 'charge' }]);
-    await task.finished();
-  }
 });

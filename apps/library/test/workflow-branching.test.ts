@@ -46,7 +46,7 @@ function prepare(steps: WorkflowV3['steps'], input?: unknown) {
   return { run, readStates };
 }
 
-test('a retry tries a step again until its fallback has succeeded, and then keeps its failure', async () => {
+test('a retry keeps the failure of a step whose fallback has begun', async () => {
   const { run, readStates } = prepare({
     primary: { task: act('primary') },
     cache: { fallbackFor: 'primary', task: act('cache') },
@@ -54,14 +54,14 @@ test('a retry tries a step again until its fallback has succeeded, and then keep
     mail: { after: 'publish', task: act('mail') },
   });
   expect(await run(['primary', 'cache'])).toBe('failed: primary cache');
-  expect(await run(['primary', 'mail'])).toBe('failed: primary cache publish(cache) mail');
+  expect(await run(['primary', 'mail'])).toBe('failed: cache publish(cache) mail');
   expect(await run([])).toBe('succeeded: mail');
   expect(await readStates()).toBe('failed succeeded succeeded succeeded');
   expect(await run([], { from: 'primary' })).toBe('succeeded: primary publish(primary) mail');
   expect(await readStates()).toBe('succeeded not_needed succeeded succeeded');
 });
 
-test('a retry keeps the allowed failures of a fan-out and a wait, and repeats one that was undone', async () => {
+test('a retry keeps the allowed failures of a fan-out, a wait and a step that was undone', async () => {
   const { run } = prepare(
     {
       warm: { each: [1, 2], parallel: { $from: 'input' }, allowFailure: true, task: act('warm', { $from: 'item' }) },
@@ -73,8 +73,8 @@ test('a retry keeps the allowed failures of a fan-out and a wait, and repeats on
     },
     1,
   );
-  expect(await run(['warm(1)', 'hold', 'mail'])).toBe('failed: warm(1) warm(2) hold ship mail free');
-  expect(await run([])).toBe('succeeded: hold mail');
+  expect(await run(['warm(1)', 'hold', 'mail'])).toBe('failed: warm(1) warm(2) hold free ship mail');
+  expect(await run([])).toBe('succeeded: mail');
 });
 
 const nest = (steps: WorkflowV3['steps']) => ({

@@ -137,40 +137,16 @@ test.each([10, 300_000])('retries keep the signal of %i bytes that a nested work
   expect((await reeve.workflows.get(await findInner())).steps[0]?.message).toBe('received approve');
 });
 
-test('a nested workflow keeps its steps when it and its parent are retried in turn', async () => {
-  let payments = 0;
-  const handlers = { pay: () => ++payments, mail: () => Promise.reject(new TypeError('the mail server is down')) };
-  const { reeve, stop } = await startReeve({ handlers, onError: () => {} });
-  atTestEnd(stop);
-  const workflow = { steps: { pay: { task: { handler: 'pay' } }, mail: { after: 'pay', task: { handler: 'mail' } } } };
-  const task = { handler: 'workflow:inner', payload: { workflow } };
-  const run = await reeve.workflows.submit('billing', { steps: { inner: { task } } });
-  for (let round = 0; round < 3; round += 1) {
-    await run.finished();
-    const inner = reeve.task((await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string);
-    await inner.retry();
-    await inner.finished();
-    await run.retry();
-  }
-  expect((await run.finished()).error?.message).toContain('the mail server is down');
-  expect(payments).toBe(1);
-});
-
-test('the task of a step cannot be retried until its workflow has finished', async () => {
+test('the task of a step cannot be retried alone', async () => {
   const handlers = { pass: () => {}, fail: () => Promise.reject(new TypeError('broken')) };
   const { reeve, stop } = await startReeve({ handlers, onError: () => {} });
   atTestEnd(stop);
-  const steps = { pass: { task: { handler: 'pass' } }, fail: { task: { handler: 'fail' } }, go: { signal: 'go' } };
-  const run = await reeve.workflows.submit('order', { onFailure: 'continue', steps });
-  await awaitOne(reeve, { state: 'failed' });
-  await awaitOne(reeve, { state: 'succeeded' });
-  const { tasks } = await reeve.tasks.list({ parent: run.taskId });
-  const retryAll = () => Promise.all(tasks.map(({ taskId }) => reeve.task(taskId).retry().catch(codeOf)));
-  expect(await retryAll()).toEqual(['task_not_finished', 'task_not_finished']);
-  expect(await reeve.tasks.retry({ state: 'failed' })).toMatchObject({ done: 0, skipped: 1 });
-  await run.sendSignal('go');
+  const steps = { pass: { task: { handler: 'pass' } }, fail: { task: { handler: 'fail' } } };
+  const run = await reeve.workflows.submit('order', { steps });
   await run.finished();
-  expect(await retryAll()).toMatchObject([{ cleanUps: [] }, { cleanUps: [] }]);
+  const { tasks } = await reeve.tasks.list({ parent: run.taskId });
+  const codes = await Promise.all(tasks.map(({ taskId }) => reeve.task(taskId).retry().catch(codeOf)));
+  expect(codes).toEqual(['retry_refused', 'retry_refused']);
 });
 
 describe('the retry of a workflow from a step', () => {
@@ -238,7 +214,7 @@ describe('the retry of a workflow from a step', () => {
     await awaitOne(reeve, { handler: 'workflow:audit', phase: 'sleeping' });
     await reeve.queues.resume('held');
     await owner.result();
-    const refusal = { code: 'task_not_finished' };
+    const refusal = { code: 'retry_refused' };
     const { steps } = await reeve.workflows.get(owner.taskId);
     await expect(reeve.task(steps[0]?.taskId as string).retry()).rejects.toMatchObject(refusal);
     await reeve.workflows.retry(owner.taskId, { from: 'pay' });
@@ -268,8 +244,7 @@ describe('the retry of a workflow', () => {
       await reeve.task(taskId).finished();
       return ran.toSorted();
     };
-    const findFirst = async () => (await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string;
-    return { reeve, run, retry, findFirst };
+    return { reeve, run, retry };
   }
   const task = (payload: string, options = {}) => ({ handler: 'step', payload, ...options });
 
@@ -296,9 +271,12 @@ describe('the retry of a workflow', () => {
     expect(await retry()).toEqual(['mail']);
   });
 
-  test('reruns the clean-up of a step that fails again without a task', async () => {
+  test('reruns the repeatable clean-up of a step that fails again without a task', async () => {
     const pay = { task: { handler: 'step', payload: { $from: 'input.missing' } } };
-    const { retry } = await fail({ pay, alert: { after: 'pay', run: 'unsuccessful', task: task('alert') } }, new Set());
+    const { retry } = await fail(
+      { pay, alert: { after: 'pay', run: 'unsuccessful', repeatable: true, task: task('alert') } },
+      new Set(),
+    );
     expect(await retry()).toEqual(['alert']);
   });
 
@@ -311,21 +289,6 @@ describe('the retry of a workflow', () => {
     expect(await reeve.tasks.retry({ state: 'failed' })).toMatchObject({ done: 0 });
   });
 
-  test('reruns the clean-up of a failed step that was retried by hand, once per retry of its task', async () => {
-    const broken = new Set(['pay']);
-    const steps = {
-      pay: { task: task('pay') },
-      report: { after: 'pay', run: 'finished', task: task('report') },
-    } as const;
-    const { retry, findFirst } = await fail(steps, broken);
-    broken.clear();
-    expect(await retry(await findFirst())).toEqual(['pay']);
-    expect(await retry()).toEqual(['report']);
-    expect(await retry(await findFirst())).toEqual(['pay']);
-    expect(await retry()).toEqual(['report']);
-    expect(await retry()).toEqual([]);
-  });
-
   test.each([
     ['pay', 1],
     ['refund', 0],
@@ -335,10 +298,10 @@ describe('the retry of a workflow', () => {
     const steps = {
       pay: { task: named('pay') },
       ship: { after: 'pay', task: named('ship') },
-      refund: { after: 'ship', run: 'failed', task: named('refund') },
-      mail: { after: 'refund', run: 'finished', task: named('mail') },
+      refund: { after: 'ship', run: 'failed', repeatable: true, task: named('refund') },
+      mail: { after: 'refund', run: 'finished', repeatable: true, task: named('mail') },
     } as const;
     const { reeve } = await fail(steps, new Set(['ship']));
-    expect(await reeve.tasks.retry({ handler: 'workflow:order' }, { includeCleanedUp: true })).toMatchObject({ done });
+    expect(await reeve.tasks.retry({ handler: 'workflow:order' })).toMatchObject({ done });
   });
 });

@@ -57,22 +57,20 @@ test.each([
   await sendUnstamped(run, 'older');
   await run.sendSignal('go');
   await run.finished();
-  expect((await run.retry()).awaitedAgain).toEqual([{ taskId: run.taskId, step: 'review', signals: ['approve'] }]);
+  await run.retry();
   await awaitWaits(run, [wait]);
-  expect((await reeve.workflows.get(run.taskId)).steps.at(-1)?.message).toContain('does not count');
   expect(await run.sendSignal('approve', 'stale', { id: 'click' })).toEqual({ duplicate: true });
   await run.sendSignal('approve', 'current', { id: 'new click' });
   expect(await run.result()).toBe('current');
   for (const options of [{ from: 'build' }, { fresh: true }]) {
-    const { awaitedAgain } = await reeve.workflows.retry(run.taskId, options);
-    expect(awaitedAgain?.map(({ step }) => step)).toEqual(options.fresh ? ['gate', 'review'] : ['review']);
+    await reeve.workflows.retry(run.taskId, options);
     if (options.fresh) await run.sendSignal('go');
     await run.sendSignal('approve', 'again', { id: JSON.stringify(options) });
     expect(await run.result()).toBe('again');
   }
 });
 
-test('a retry names a signal that was sent to a nested workflow directly', async () => {
+test('a retry discards a signal that was sent to a nested workflow directly', async () => {
   const steps = {
     gate: { signal: 'go' },
     build: { after: 'gate', task: FLAKY },
@@ -84,7 +82,7 @@ test('a retry names a signal that was sent to a nested workflow directly', async
   await inner.sendSignal('approve', 'stale', { id: 'click' });
   await run.sendSignal('go');
   await run.finished();
-  expect((await run.retry()).awaitedAgain).toEqual([{ taskId: inner.taskId, step: 'approve', signals: ['approve'] }]);
+  await run.retry();
   await awaitWaits(run, ['review/approve']);
   expect(await inner.sendSignal('approve', 'stale', { id: 'click' })).toEqual({ duplicate: true });
   await inner.sendSignal('approve', 'current');
@@ -100,7 +98,7 @@ test('a retry keeps a signal if it reruns nothing in front of its step', async (
   await run.sendSignal('approve', 'early', { id: 'click' });
   await run.cancel({ force: true });
   await run.finished();
-  expect((await run.retry()).awaitedAgain).toBeUndefined();
+  await run.retry();
   await reeve.queues.resume('paused');
   expect(await run.result()).toBe('early');
 });
@@ -122,8 +120,7 @@ test.each([
   if (expected === 'early') await run.cancel({ force: true }).then(() => run.finished());
   await reeve.queues.resume('paused');
   await run.finished();
-  const { awaitedAgain } = await run.retry();
-  expect(awaitedAgain?.map(({ step }) => step)).toEqual(expected === 'early' ? undefined : ['approve']);
+  await run.retry();
   if (expected === 'current') {
     await awaitWaits(run, ['review/deep/approve']);
     await run.sendSignal('approve', 'current');

@@ -56,7 +56,7 @@ async function start(steps: WorkflowV3['steps'], ...failing: readonly string[]) 
   const finish = async () => `${(await run.finished()).outcome}: ${ran.splice(0).join(' ')}`;
   const retry = async (...next: readonly string[]) => {
     broken = next;
-    return (await run.retry()).warning;
+    return (await run.retry({ keep: true })).kept.map(({ name }) => name);
   };
   const read = async (name: string, taskId: string = run.taskId) =>
     (await reeve.workflows.get(taskId)).steps.find((step) => step.name === name);
@@ -65,67 +65,35 @@ async function start(steps: WorkflowV3['steps'], ...failing: readonly string[]) 
 
 test('an undone step stays failed while its fallback stands', async () => {
   const { finish, retry, read } = await start(payment, 'card', 'ship');
-  expect(await finish()).toBe('failed: card invoice ship refund');
-  expect(await retry('mail')).toBeUndefined();
+  expect(await finish()).toBe('failed: card refund invoice ship');
+  expect(await retry('mail')).toEqual([]);
   expect(await finish()).toBe('failed: ship mail');
   await retry();
   expect(await finish()).toBe('succeeded: mail');
   expect(await read('card')).toMatchObject({ state: 'failed', undone: true, tasks: { failed: 1 } });
 });
 
-test('a fallback stands after the retry of its task by id', async () => {
-  const { finish, retry, read } = await start(payment, 'card', 'invoice');
-  await finish();
-  broken = [];
-  const invoice = reeve.task((await read('invoice'))?.taskId as string);
-  await invoice.retry();
-  await invoice.finished();
-  await retry();
-  expect(await finish()).toBe('succeeded: invoice ship mail');
-});
-
-test.each([
-  ['stands once all its items have succeeded', {}, ['second'], 'ship mail'],
-  ['stands once its failures are within failuresMax', { failuresMax: 1 }, ['second', 'third'], 'third ship mail'],
-  ['does not stand while another item has failed', {}, ['second', 'third'], 'card ship mail'],
-  ['does not stand while an item has never run', { parallel: 1 }, ['second'], 'card ship mail'],
-])('after the retry of an item by id, a fallback %s', async (_, options, failing, expected) => {
-  const task = { handler: 'act', payload: { $from: 'item' } };
-  const invoice = { fallbackFor: 'card', each: ['first', 'second', 'third'], task, ...options };
-  const { run, finish, retry } = await start({ ...payment, invoice }, 'card', ...failing);
-  await finish();
-  broken = [];
-  const { tasks } = await reeve.list({ parent: run.taskId, tags: { step: 'invoice', item: '1' } });
-  const second = reeve.task(tasks[0]?.taskId as string);
-  await second.retry();
-  await second.finished();
-  await retry();
-  expect(await finish()).toBe(`succeeded: second ${expected}`);
-});
-
-test('a join stands when a retry takes the other branch, and the retry warns of it', async () => {
+test('a join stands when a retry that keeps it takes the other branch', async () => {
   const { finish, retry } = await start(payment, 'mail');
   await finish();
-  expect(await retry('card')).toMatch(/step "card" runs again.*later results: step "ship"\./);
-  expect(await finish()).toBe('succeeded: card invoice mail');
+  expect(await retry('card')).toEqual(['ship']);
+  expect(await finish()).toBe('succeeded: card refund invoice mail');
 });
 
 test('a step that stands is not reported as skipped by a run that ends before it', async () => {
   const { run, finish, retry, read } = await start(payment, 'mail');
   await finish();
   await retry('card', 'invoice');
-  expect(await finish()).toBe('failed: card invoice refund');
+  expect(await finish()).toBe('failed: card refund invoice');
   expect(await read('ship')).toMatchObject({ state: 'succeeded', kept: true, tasks: { succeeded: 1 } });
   expect((await run.finished()).error?.steps).toMatchObject({ ship: { state: 'succeeded' } });
 });
 
-test('a retry does not warn of an undone fallback that the last run did not need', async () => {
+test('a step stays failed if its fallback was undone, and the fallback runs again', async () => {
   const { finish, retry } = await start({ ...payment, void: { undoes: 'invoice', task: act('void') } }, 'card', 'ship');
   await finish();
   await retry();
-  expect(await finish()).toBe('succeeded: card ship mail');
-  expect(await retry()).toBeUndefined();
-  expect(await finish()).toBe('succeeded: ');
+  expect(await finish()).toBe('succeeded: invoice ship mail');
 });
 
 const offer = { offer: { task: act('offer') }, withdraw: { undoes: 'offer', task: act('withdraw') } };
@@ -138,71 +106,37 @@ const seats = { each: ['aisle', 'window'], parallel: 1, task: { handler: 'act', 
 const inner = { aisle: { task: act('aisle') }, window: { after: 'aisle', task: act('window') } };
 
 test.each([
-  ['item', seats, 'book[0]', 0],
-  ['nested step', { task: nest(inner) }, 'aisle', 1],
-  ['item two levels down', { task: nest({ book: { task: nest({ seats }) } }) }, 'seats[0]', 2],
-])('a retry names the %s that it keeps behind an undone step', async (_, book, name, depth) => {
-  const { run, finish, read } = await start({ ...offer, book: { after: 'offer', ...book } }, 'window');
+  ['an item', seats, 'book[0]'],
+  ['a nested step', { task: nest(inner) }, 'book'],
+  ['an item two levels down', { task: nest({ book: { task: nest({ seats }) } }) }, 'book'],
+])('a retry is refused for %s behind an undone step, unless it keeps that', async (_, book, name) => {
+  const { run, finish, retry } = await start({ ...offer, book: { after: 'offer', ...book } }, 'window');
   expect(await finish()).toBe('failed: offer aisle window withdraw');
-  let taskId: string = run.taskId;
-  for (let level = 0; level < depth; level += 1) taskId = (await read('book', taskId))?.taskId as string;
-  broken = [];
-  expect((await run.retry()).kept).toEqual([{ taskId, kind: 'step', name, after: 'offer' }]);
+  await expect(run.retry()).rejects.toMatchObject({ facts: { inPlace: [{ name }] } });
+  await retry();
   expect(await finish()).toBe('succeeded: offer window');
 });
 
-test.each(['id', 'filter'])('a retry by %s waits again for the signal behind an undone step', async (by) => {
+test('a retry waits again for an answer behind an undone step', async () => {
+  const approve = { after: 'offer', signal: 'approve' };
   const { run, finish } = await start(
     {
-      terms: { signal: 'terms' },
       ...offer,
-      offer: { ...offer.offer, after: 'terms' },
-      approve: { after: 'offer', signal: 'approve' },
-      notify: { after: 'approve', task: act('notify') },
-      book: { after: 'notify', task: act('book') },
+      approve,
+      book: { after: 'approve', task: act('book') },
+      unbook: { undoes: 'book', task: act('unbook') },
     },
     'book',
   );
-  // The second approval stays pending.
-  for (const id of ['click', 'spare']) await run.sendSignal('approve', null, { id });
-  await run.sendSignal('terms', null, { id: 'click' });
-  expect(await finish()).toBe('failed: offer notify book withdraw');
+  await awaitWait(run, 'approve');
+  await run.sendSignal('approve', null, { wait: 'approve' });
+  expect(await finish()).toBe('failed: offer book unbook withdraw');
   broken = [];
-  const { taskId, spec } = await run.describe();
-  const filter = { handler: 'workflow:order', since: spec.submittedAt };
-  if (by === 'filter') {
-    expect(await reeve.tasks.retry(filter)).toMatchObject({ done: 0, leftOut: { cleanedUp: 1 } });
-    expect(await reeve.tasks.retry(filter, { includeCleanedUp: true })).toMatchObject({ done: 1 });
-  } else
-    expect(await run.retry()).toMatchObject({
-      awaitedAgain: [{ taskId, step: 'approve', signals: ['approve'] }],
-      kept: [{ taskId, kind: 'step', name: 'notify', after: 'offer' }],
-      warning: expect.stringContaining('waits again for "approve"'),
-    });
+  await run.retry();
   await awaitWait(run, 'approve');
   expect(ran).toEqual(['offer']);
-  expect(await run.sendSignal('terms', null, { id: 'click' })).toEqual({ duplicate: true });
-  expect(await run.sendSignal('approve', null, { id: 'click' })).toEqual({ duplicate: false });
+  await run.sendSignal('approve', null, { id: 'new' });
   expect(await finish()).toBe('succeeded: offer book');
-});
-
-test.each([
-  ['nested workflow', nest({ approve: { signal: 'approve' } })],
-  ['durable step', { handler: 'review', payload: 'signal' }],
-])('a bulk retry leaves out a workflow that would keep the signal of a %s', async (_, task) => {
-  const book = { after: 'review', task: act('book') };
-  const { run, finish, read } = await start({ ...offer, review: { after: 'offer', task }, book }, 'book');
-  await eventually(async () => (await read('review'))?.taskId !== undefined, { what: 'the review begins' });
-  const taskId = (await read('review'))?.taskId as string;
-  await reeve.task(taskId).sendSignal('approve');
-  await finish();
-  const filter = { handler: 'workflow:order', since: (await run.describe()).spec.submittedAt };
-  expect(await reeve.tasks.retry(filter)).toMatchObject({ done: 0, leftOut: { cleanedUp: 1 } });
-  expect((await run.retry()).kept).toEqual([
-    { taskId, kind: 'signal', name: 'approve', after: 'offer' },
-    { taskId: run.taskId, kind: 'step', name: 'review', after: 'offer' },
-  ]);
-  await finish();
 });
 
 test('a failure cancels the durable steps that only wait, and lets a running task finish', async () => {

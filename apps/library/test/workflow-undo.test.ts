@@ -12,7 +12,7 @@ const nest = (workflow: WorkflowDefinition) => ({ task: { handler: 'workflow:inn
 
 const order = {
   reserve: { task: act('reserve') },
-  mail: { after: 'reserve', task: act('mail') },
+  mail: { after: 'reserve', repeatable: true, task: act('mail') },
   charge: { after: 'mail', task: act('charge') },
   ship: { after: 'charge', task: act('ship') },
   label: { after: 'ship', task: act('label') },
@@ -21,6 +21,8 @@ const order = {
   recall: undo('recall', 'ship'),
   shred: undo('shred', 'label'),
 };
+
+const refused = { code: 'retry_refused', facts: { reason: 'undo_not_run' } };
 
 const ran: string[] = [];
 const broken = new Set<string>();
@@ -83,16 +85,6 @@ beforeAll(async () => {
         await (await submit('saga', null, { childKey: 'pay' })).result();
       },
     }),
-    covers: durableHandler({
-      run: async (task: { readonly handler: string; readonly payload: unknown }, { submit }) =>
-        (await submit(task.handler, task.payload, { childKey: 'pay', undo: () => {} })).result(),
-    }),
-    looks: durableHandler({
-      run: async (_: unknown, { step }) => {
-        await step('lookup', () => perform({ name: 'lookup' }), { undo: () => {} });
-        await step('card', () => perform({ name: 'card' }));
-      },
-    }),
     careful: durableHandler({
       run: async (_: unknown, { submit }) =>
         (await (await submit('stuck', null, { childKey: 'pay' })).finished()).error?.undoFailed,
@@ -134,19 +126,19 @@ describe.each([
 ])('%s with undo steps', (_, workflow) => {
   const undone = (run: number) => ['recall(null)', `refund(charge${run})`, `release(reserve${run})`];
 
-  test('undoes the steps that began after every failure, and its retry repeats only those', async () => {
+  test('undoes the steps that began after every failure, and its retry repeats them', async () => {
     const { finish, retry } = await start(workflow, 'ship');
     expect(await finish()).toEqual(['failed', 'reserve', 'mail', 'charge', 'ship', ...undone(1)]);
-    expect(await retry({}, 'ship')).toEqual(['failed', 'reserve', 'charge', 'ship', ...undone(2)]);
+    expect(await retry({}, 'ship')).toEqual(['failed', 'reserve', 'mail', 'charge', 'ship', ...undone(2)]);
     expect(await retry({}, 'reserve')).toEqual(['failed', 'reserve', 'release(null)']);
-    expect(await retry()).toEqual(['succeeded', 'reserve', 'charge', 'ship', 'label']);
+    expect(await retry()).toEqual(['succeeded', 'reserve', 'mail', 'charge', 'ship', 'label']);
   });
 
   test('continues after a failed undo, and completes that before it runs any step', async () => {
     const { finish, retry } = await start(workflow, 'ship', 'refund');
     expect((await finish()).slice(-3)).toEqual(undone(1));
     expect(await retry({}, 'refund')).toEqual(['failed', 'refund(charge1)']);
-    expect(await retry()).toEqual(['succeeded', 'refund(charge1)', 'reserve', 'charge', 'ship', 'label']);
+    expect(await retry()).toEqual(['succeeded', 'refund(charge1)', 'reserve', 'mail', 'charge', 'ship', 'label']);
   });
 });
 
@@ -198,50 +190,13 @@ test('--from and --fresh start over, and --from rejects an undo step', async () 
   const { finish, retry } = await start({ steps: order }, 'ship', 'refund');
   await finish();
   await expect(retry({ from: 'refund' })).rejects.toMatchObject({ code: 'invalid_argument' });
-  expect((await retry({ from: 'charge' }, 'ship')).slice(0, 4)).toEqual(['failed', 'reserve', 'charge', 'ship']);
+  expect((await retry({ from: 'charge', force: true }, 'ship')).slice(0, 4)).toEqual([
+    'failed',
+    'reserve',
+    'mail',
+    'charge',
+  ]);
   expect(await retry({ fresh: true })).toEqual(['succeeded', 'reserve', 'mail', 'charge', 'ship', 'label']);
-});
-
-describe('a retry that starts succeeded steps over', () => {
-  const corrected = { steps: { ...order, ship: { after: 'charge', task: act('ship', 'fast') } } };
-
-  test.each([
-    ['from', { from: 'ship' }, 'steps ship, label'],
-    ['a corrected definition', { workflow: corrected }, 'steps ship, label'],
-    ['fresh', { fresh: true }, 'steps ship, label'],
-  ])('with %s names them, and so does each failure until they have succeeded again', async (_, options, names) => {
-    const { run, finish, retry } = await start({ steps: order });
-    await finish();
-    broken.add('ship');
-    const { warning } = await reeve.workflows.retry(run.taskId, options);
-    expect(warning).toContain('fresh' in options ? 'of steps reserve, charge, ship, label,' : `of ${names},`);
-    const named = (steps: string) => ({ undoFailed: true, message: expect.stringContaining(`not undone: ${steps})`) });
-    expect((await run.finished()).error).toMatchObject(named(names));
-    const { steps } = await reeve.workflows.get(run.taskId);
-    const noted = steps.filter(({ message }) => message?.includes('not undone'));
-    expect(noted.map(({ name }) => name)).toEqual(['ship', 'label']);
-    await retry({ fresh: true }, 'label');
-    expect((await run.finished()).error).toMatchObject(named('step label'));
-    expect((await retry())[0]).toBe('succeeded');
-  });
-
-  test('names those after a step that was retried by its id', async () => {
-    const { run, finish } = await start({ steps: order });
-    await finish();
-    const { steps } = await reeve.workflows.get(run.taskId);
-    const ship = reeve.task(steps.find(({ name }) => name === 'ship')?.taskId ?? '');
-    await ship.retry();
-    await ship.finished();
-    expect((await run.retry()).warning).toContain('of step label,');
-    await finish();
-  });
-
-  test('names none that were undone', async () => {
-    const { run, finish } = await start({ steps: order }, 'ship');
-    await finish();
-    expect((await reeve.workflows.retry(run.taskId, { from: 'reserve' })).warning).toBeUndefined();
-    expect((await run.finished()).error?.undoFailed).toBeUndefined();
-  });
 });
 
 describe('a failed undo inside a step', () => {
@@ -263,16 +218,24 @@ describe('a failed undo inside a step', () => {
   ])('refuses a definition that changes or drops %s', async (_, step) => {
     const { retry } = await fail({ pay: step });
     const workflow = { version: 3, steps: { pay: { task: { ...step.task, timeout: '1h' } } } };
-    await expect(retry({ workflow })).rejects.toMatchObject({ code: 'invalid_argument', message: blocked.message });
-    await expect(retry({ workflow: { version: 3, steps: { reserve } } })).rejects.toThrow('--fresh');
-    expect(await retry({ workflow, from: 'pay' })).toEqual(['succeeded', 'charge', 'ship']);
+    await expect(retry({ workflow })).rejects.toMatchObject(refused);
+    await expect(retry({ workflow: { version: 3, steps: { reserve } } })).rejects.toMatchObject(refused);
+    expect(await retry({ workflow, force: true })).toEqual(['succeeded', 'charge', 'ship']);
   });
 
   test('is named by a run that fails before the step, until the step has resumed', async () => {
     const { retry, readError } = await fail(afterReserve);
     await retry({}, 'reserve');
     expect(await readError()).toMatchObject({ undoFailed: true, message: expect.stringContaining('in step pay') });
-    expect(await retry({}, 'ship')).toEqual(['failed', 'reserve', 'ship', 'refund', 'release(reserve3)']);
+    expect(await retry({}, 'ship')).toEqual([
+      'failed',
+      'reserve',
+      'refund',
+      'charge',
+      'ship',
+      'refund',
+      'release(reserve3)',
+    ]);
     expect((await readError())?.undoFailed).toBeUndefined();
   });
 
@@ -287,22 +250,23 @@ describe('a failed undo inside a step', () => {
   const task = { ...pay.task, payload: { $from: 'reserve' } };
   const when = { value: { $from: 'reserve' }, equals: 'reserve1' };
   test.each([
-    ['another payload', { reserve, release, pay: { task } }, ['reserve', 'release(reserve2)']],
+    ['another payload', { reserve, release, pay: { task } }, ['reserve']],
     ['its own undo step', { pay, back: undo('back', 'pay') }, []],
-    ['another branch', { reserve, release, pay: { ...pay, when } }, ['reserve', 'release(reserve2)']],
-  ])('is not abandoned for %s', async (_, steps, calls) => {
-    const { tags, retry, readError } = await fail(steps);
-    expect(await reeve.tasks.retry({ tags }, { dryRun: true })).toMatchObject({ tasks: 0 });
-    expect(await retry()).toEqual(['failed', ...calls]);
+  ])('is completed in spite of %s', async (_, steps, calls) => {
+    const { retry } = await fail(steps);
+    expect(await retry()).toEqual(['succeeded', ...calls, 'refund', 'charge', 'ship']);
+  });
+
+  test('fails a retry that takes another branch', async () => {
+    const { retry, readError } = await fail({ reserve, release, pay: { ...pay, when } });
+    expect(await retry()).toEqual(['failed', 'reserve', 'release(reserve2)']);
     expect(await readError()).toMatchObject(blocked);
-    expect((await retry({ from: 'pay' }))[0]).toBe('succeeded');
+    expect((await retry({ from: 'pay', force: true }))[0]).toBe('succeeded');
   });
 
   test('is not given up by --from with an earlier step', async () => {
-    const { retry, readError } = await fail({ reserve, pay: afterReserve.pay });
-    expect(await retry({ from: 'reserve' })).toEqual(['failed', 'reserve']);
-    expect(await readError()).toMatchObject(blocked);
-    expect(await retry({ from: 'pay' })).toEqual(['succeeded', 'charge', 'ship']);
+    const { retry } = await fail({ reserve, pay: afterReserve.pay });
+    await expect(retry({ from: 'reserve' })).rejects.toMatchObject(refused);
   });
 });
 
@@ -324,11 +288,12 @@ describe('an undo that a forced cancellation has skipped', () => {
     expect(await finish()).toEqual(['failed', 'charge']);
     expect((await run.finished()).error).toMatchObject({ undoFailed: true });
     const workflow = { version: 3, steps: { card: charge } };
-    await expect(retry({ workflow })).rejects.toMatchObject({ code: 'invalid_argument' });
+    await expect(retry({ workflow })).rejects.toMatchObject({
+      facts: { inPlace: [{ taskId: step.taskId, name: 'charge' }] },
+    });
     const count = async (options: object) => (await reeve.tasks.retry({ tags }, { ...options, dryRun: true })).tasks;
-    expect([await count({ fresh: true }), await count({ fresh: true, includeCleanedUp: true })]).toEqual([0, 1]);
-    const { notUndone } = await reeve.workflows.retry(run.taskId, { workflow, from: 'card' });
-    expect([notUndone, await finish()]).toEqual([[{ taskId: step.taskId, step: 'charge' }], ['succeeded', 'charge']]);
+    expect([await count({ fresh: true }), await count({ fresh: true, force: true })]).toEqual([0, 1]);
+    expect(await retry({ workflow, force: true })).toEqual(['succeeded', 'charge']);
   });
 
   test('is visible to a durable parent', async () => {
@@ -340,100 +305,17 @@ describe('an undo that a forced cancellation has skipped', () => {
     expect(await card.result()).toBe(true);
     await run.finished();
   });
-
-  test.each([
-    ['itself', { task: { handler: 'hang' } }],
-    ['in a nested workflow', nest({ steps: { pay: { task: { handler: 'hang' } } } })],
-  ])('is named by the retry that gives the interrupted step a new task: %s', async (_, charge) => {
-    const { run, tags, hanging } = await start({ steps: { charge, refund: order.refund } });
-    await hanging;
-    await run.cancel({ force: true });
-    await run.finished();
-    const filter = { tags, handler: 'workflow:order', state: ['cancelled'] } as const;
-    expect(await reeve.tasks.retry(filter, { dryRun: true })).toMatchObject({ tasks: 0, leftOut: { cleanedUp: 1 } });
-    expect((await run.retry()).notUndone).toEqual([{ taskId: run.taskId, step: 'charge' }]);
-    await run.cancel({ force: true });
-    await run.finished();
-  });
 });
 
-test.each([
-  ['fresh', { fresh: true }],
-  ['from an earlier step', { from: 'seat' }],
-])('the retry of a durable task names the failed undo in a child that it starts over: %s', async (_, options) => {
-  broken.add('ship').add('refund');
-  const task = await reeve.submit('payer', null);
-  await task.finished();
-  const { notUndone, cleanUps, warning } = await task.retry(options);
-  expect([notUndone, cleanUps]).toMatchObject([[{ step: 'charge' }], []]);
-  expect(warning).toContain('reverse it yourself');
-  await task.finished();
-});
-
-test('a durable task that fails before it reaches its child again still reports the failed undo there', async () => {
-  const { run, finish, retry } = await start({ steps: { pay: { task: { handler: 'payer' } } } }, 'ship', 'refund');
-  await finish();
-  expect(await retry({}, 'seat')).toEqual(['failed', 'seat']);
-  const [pay] = (await reeve.workflows.get(run.taskId)).steps;
-  expect((await reeve.task(pay?.taskId ?? '').finished()).error?.undoFailed).toBe(true);
-});
-
-describe('a failed child with an `undo`', () => {
-  const charge = { task: { handler: 'hang', timeoutMs: 50 } };
-  const named = [{ step: 'child pay' }];
-
-  test.each([
-    ['an interrupted step', { charge }, true, [1, 1]],
-    ['one in a grandchild', { inner: nest({ steps: { charge } }) }, true, [1, 1]],
-    ['one that it has undone', { charge, refund: order.refund }, undefined, [0, 0]],
-    ['a succeeded step', { reserve: order.reserve, mail: order.mail }, undefined, [0, 1]],
-  ])('that has left %s', async (_, steps, undoFailed, leftOut) => {
-    broken.add('mail');
-    const tags = { test: randomUUID() };
-    const task = await reeve.submit('covers', nest({ steps }).task, { tags });
-    expect((await task.finished()).error?.undoFailed).toBe(undoFailed);
-    const count = async (fresh: boolean) =>
-      1 - (await reeve.tasks.retry({ tags, handler: 'covers' }, { fresh, dryRun: true })).tasks;
-    expect([await count(false), await count(true)]).toEqual(leftOut);
-    expect((await task.retry()).notUndone ?? []).toMatchObject(undoFailed ? named : []);
+test.each([{ fresh: true }, { from: 'seat' }])(
+  'a durable task does not start a child with a failed undo over: %j',
+  async (options) => {
+    broken.add('ship').add('refund');
+    const task = await reeve.submit('payer', null);
     await task.finished();
-  });
-});
-
-test('a fresh retry of a durable task remembers the work in place until its step has succeeded again', async () => {
-  broken.clear();
-  broken.add('ship').add('refund');
-  const task = await reeve.submit('saga', null, { queue: 'default' });
-  await task.finished();
-  const retry = async (fresh: boolean) => [(await task.retry({ fresh })).notUndone, (await task.finished()).error];
-  const reported = [[{ step: 'charge' }], { undoFailed: true }];
-  broken.add('charge');
-  for (const fresh of [true, true, false]) expect(await retry(fresh)).toMatchObject(reported);
-  await reeve.queues.pause('default');
-  await task.retry({ fresh: true });
-  await task.cancel({ force: true });
-  await task.finished();
-  await reeve.queues.resume('default');
-  const filter = { handler: 'saga', since: (await task.describe()).spec.submittedAt };
-  expect(await reeve.tasks.retry({ ...filter, state: ['cancelled'] })).toMatchObject({
-    done: 0,
-    leftOut: { cleanedUp: 1 },
-  });
-  for (const name of ['charge', 'refund']) broken.delete(name);
-  expect((await retry(false))[0]).toMatchObject([{ step: 'charge' }]);
-  expect(await retry(false)).toEqual([undefined, expect.not.objectContaining({ undoFailed: true })]);
-});
-
-test.each([
-  ['its own step', { steps: order }, 'charge'],
-  ['a nested step', { steps: { inner: nest({ steps: order }) } }, 'inner'],
-])('a fresh retry of a workflow remembers the failed undo of %s', async (_, workflow, step) => {
-  const { run, finish, retry } = await start(workflow, 'ship', 'refund');
-  await finish();
-  await retry({ fresh: true }, 'reserve');
-  expect((await run.retry()).notUndone).toEqual([{ taskId: run.taskId, step }]);
-  await finish();
-});
+    await expect(task.retry(options)).rejects.toMatchObject(refused);
+  },
+);
 
 test('the error of a lost task names the work that was not undone', async () => {
   const { run, hanging } = await start({ steps: { charge: { task: { handler: 'hang' } }, refund: order.refund } });
@@ -448,13 +330,13 @@ test('the error of a lost task names the work that was not undone', async () => 
   expect((await reeve.task(run.taskId).finished()).error).toMatchObject(error);
 });
 
-test('a durable step falls back if its succeeded step has an undo that does nothing', async () => {
-  const steps = { card: { task: { handler: 'looks' } }, refund: undo('refund', 'card') };
+test('a durable step that has left nothing in place falls back without its undo step', async () => {
+  const steps = { card: { task: { handler: 'saga' } }, back: undo('back', 'card') };
   const { finish } = await start(
     { version: 3, steps: { ...steps, bank: { fallbackFor: 'card', task: act('bank') } } },
-    'card',
+    'charge',
   );
-  expect(await finish()).toEqual(['succeeded', 'lookup', 'card', 'bank']);
+  expect(await finish()).toEqual(['succeeded', 'charge', 'refund', 'bank']);
 });
 
 describe('a step that has timed out', () => {
@@ -462,33 +344,18 @@ describe('a step that has timed out', () => {
   const bank = { fallbackFor: 'charge', task: act('bank') };
   const guarded = { ...order.refund, when: { value: { $from: 'charge' }, exists: true } };
 
-  test('gets no new task after the condition of its undo step was not met, unless `from` names it', async () => {
-    const { run, finish, retry } = await start({ steps: { charge, refund: guarded } });
-    const readCharge = async () => (await reeve.workflows.get(run.taskId)).steps[0]?.taskId;
-    await finish();
-    expect((await run.finished()).error?.undoFailed).toBe(true);
-    const first = await readCharge();
-    await retry();
-    expect((await run.finished()).error).toMatchObject({ message: expect.stringContaining('--from charge') });
-    expect(await reeve.tasks.count({ parent: run.taskId })).toBe(1);
-    expect((await reeve.workflows.retry(run.taskId, { from: 'charge' })).notUndone).toMatchObject([{ step: 'charge' }]);
-    await finish();
-    expect(await readCharge()).not.toBe(first);
-  });
-
   test.each([
     ['by itself', charge],
     ['in a nested workflow', nest({ steps: { charge } })],
-  ])('%s stops retries until a corrected undo step has run', async (_, step) => {
+  ])('%s fails an undo step whose condition excludes it', async (_, step) => {
     const { run, finish, retry } = await start({ steps: { charge: step, refund: guarded } });
-    await finish();
-    await retry();
-    expect((await run.finished()).error?.message).toContain('--from charge');
-    const workflow = { steps: { charge: step, refund: order.refund } };
-    expect(await retry({ workflow })).toEqual(['failed', 'refund(null)']);
-    const { error } = await run.finished();
-    expect(error?.message).toContain('this run has undone it');
-    expect(JSON.stringify(error)).not.toMatch(/still in place|undoFailed/);
+    expect(await finish()).toEqual(['failed']);
+    expect((await run.finished()).error?.undoFailed).toBe(true);
+    await expect(retry({ from: 'charge' })).rejects.toMatchObject(refused);
+    expect(await retry({ workflow: { steps: { charge: step, refund: order.refund } } })).toEqual([
+      'failed',
+      'refund(null)',
+    ]);
   });
 
   test('differs from a nested workflow whose steps have succeeded or thrown, which resumes', async () => {
@@ -503,9 +370,9 @@ describe('a step that has timed out', () => {
     ['allowFailure', { charge: { ...charge, allowFailure: true } }],
     ['failuresMax', { charge: { ...charge, each: [1], failuresMax: 1 } }],
     ['a fallback for its workflow', { charge: nest({ steps: { charge } }), bank }],
-  ])('is undone in spite of %s', async (_, steps) => {
+  ])('is undone before the workflow continues with %s', async (_, steps) => {
     const { finish } = await start({ version: 3, steps: { ...steps, refund: order.refund } });
-    expect(await finish()).toEqual(['failed', 'refund(null)']);
+    expect(await finish()).toEqual(['succeeded', 'refund(null)', ...('bank' in steps ? ['bank'] : [])]);
   });
 
   test.each([
@@ -521,72 +388,52 @@ describe('a step that has timed out', () => {
   });
 });
 
-test('a fresh retry names an undone step whose task is deleted', async () => {
-  const { run, tags, finish } = await start({ steps: order }, 'ship');
-  await finish();
-  await reeve.tasks.delete({ tags: { ...tags, step: 'ship' } });
-  expect((await run.retry({ fresh: true })).notUndone).toEqual([{ taskId: run.taskId, step: 'ship' }]);
-  await finish();
-});
-
-test('a retry does not say that a step runs again whose fallback was retried by its id', async () => {
-  const steps = { card: { task: act('card') }, bank: { fallbackFor: 'card', task: act('bank') } };
-  const { run, finish } = await start({ version: 3, steps }, 'card', 'bank');
-  await finish();
-  broken.clear();
-  const bank = reeve.task((await reeve.workflows.get(run.taskId)).steps[1]?.taskId ?? '');
-  await bank.retry();
-  await bank.finished();
-  expect((await run.retry()).warning).toBeUndefined();
-  expect(await finish()).toEqual(['succeeded', 'bank']);
-});
-
 describe('a failed undo step', () => {
   const steps = { charge: { task: act('charge') }, ship: order.ship, refund: order.refund };
-  const correct = (when: object) => ({ workflow: { steps: { ...steps, refund: { ...order.refund, when } } } });
 
-  test('is called off by a corrected condition only if its step has no result', async () => {
-    const failed = await start({ steps }, 'charge', 'refund');
-    expect(await failed.finish()).toEqual(['failed', 'charge', 'refund(null)']);
-    const exists = { value: { $from: 'charge' }, exists: true };
-    expect(await failed.retry(correct(exists), 'refund')).toEqual(['succeeded', 'charge', 'ship']);
-    const paid = await start({ steps }, 'ship', 'refund');
-    await paid.finish();
-    expect(await paid.retry(correct({ ...exists, exists: false }), 'refund')).toEqual(['failed', 'refund(charge1)']);
+  test('is given up with force', async () => {
+    const { finish, retry } = await start({ steps }, 'charge', 'refund');
+    await finish();
+    expect(await retry({ force: true }, 'refund')).toEqual(['succeeded', 'charge', 'ship']);
+  });
+
+  test('can be retried alone, and is then not repeated', async () => {
+    const { run, finish, retry } = await start({ steps }, 'ship', 'refund');
+    await finish();
+    broken.clear();
+    const refund = reeve.task((await reeve.workflows.get(run.taskId)).steps.at(-1)?.taskId ?? '');
+    await refund.retry();
+    await refund.finished();
+    expect(await retry()).toEqual(['succeeded', 'refund(charge1)', 'charge', 'ship']);
   });
 
   test.each([
-    ['the task that it undoes', 'charge', [['succeeded', 'refund(null)', 'charge', 'ship']]],
-    [
-      'its own task',
-      'refund',
-      [
-        ['failed', 'refund(null)'],
-        ['succeeded', 'charge', 'ship'],
-      ],
-    ],
-  ])('is completed after the deletion of %s', async (_, step, runs) => {
+    ['the task that it undoes', 'charge', ['succeeded', 'refund(null)', 'charge', 'ship']],
+    ['its own task', 'refund', ['failed']],
+  ])('is not passed after the deletion of %s', async (_, step, expected) => {
     const { tags, finish, retry } = await start({ steps }, 'charge', 'refund');
     await finish();
     expect(await reeve.tasks.delete({ tags: { ...tags, step } })).toMatchObject({ done: 1 });
-    for (const expected of runs) expect(await retry()).toEqual(expected);
+    expect(await retry()).toEqual(expected);
   });
 });
 
-test('a corrected definition cannot lose an undo that has run', async () => {
+test('a corrected definition that renames an undo step repeats what that has undone, and is refused if it has failed', async () => {
   const { charge, ship, refund } = { ...order, charge: { task: act('charge') } };
-  const { finish, retry } = await start({ steps: { charge, ship, refund } }, 'ship');
-  await finish();
   const workflow = { steps: { charge, ship, payBack: refund } };
-  await expect(retry({ workflow })).rejects.toMatchObject({ code: 'invalid_argument' });
-  expect(await retry({ workflow, from: 'charge' })).toEqual(['succeeded', 'charge', 'ship']);
+  const undone = await start({ steps: { charge, ship, refund } }, 'ship');
+  await undone.finish();
+  expect(await undone.retry({ workflow })).toEqual(['succeeded', 'charge', 'ship']);
+  const failed = await start({ steps: { charge, ship, refund } }, 'ship', 'refund');
+  await failed.finish();
+  await expect(failed.retry({ workflow })).rejects.toMatchObject(refused);
 });
 
 test('each item that began is undone with its own result, and the retry may have another list', async () => {
   const steps = {
     list: { task: { handler: 'list' } },
     book: { each: { $from: 'list' }, parallel: 1, failuresMax: 2, task: act('book', { $from: 'item' }) },
-    pay: { after: 'book', task: act('pay') },
+    pay: { after: 'book', repeatable: true, task: act('pay') },
     unlist: { undoes: 'list', task: act('unlist') },
     unbook: { undoes: 'book', task: act('unbook', [{ $from: 'item' }, { $from: 'book' }]) },
   };
@@ -594,8 +441,8 @@ test('each item that began is undone with its own result, and the retry may have
   expect((await finish()).slice(3)).toEqual([
     'book(a1)',
     'book(b2)',
-    'pay',
     'unbook(b2,)',
+    'pay',
     'unbook(a1,book1)',
     'unlist',
   ]);
@@ -622,28 +469,10 @@ test('items that were not undone are neither repeated nor taken for those of ano
   };
   const { finish, retry } = await start({ steps }, 'book(b2)');
   await finish();
-  expect(await retry()).toEqual(['failed', 'list', 'list', 'unlist']);
+  await expect(retry()).rejects.toMatchObject({ code: 'retry_refused' });
+  expect(await retry({ keep: true })).toEqual(['failed', 'list', 'list', 'unlist']);
   expect(await retry({ from: 'book' })).toEqual(['succeeded', 'list', 'list', 'book(a5)', 'book(b6)']);
 });
-
-test.each([
-  ['it was undone', { second: { undoes: 'stages', task: act('undo') } }, 'x', ['first(x)', 'second(x)']],
-  [
-    'its payload has changed',
-    { release: order.release },
-    { $from: 'reserve' },
-    ['first(reserve2)', 'second(reserve2)'],
-  ],
-  ['neither', { release: order.release }, { $from: 'reserve.x', default: 'x' }, ['second(x)']],
-])(
-  'a failed durable step starts over only if it was undone or its payload has changed: %s',
-  async (_, more, payload, calls) => {
-    const stages = { after: 'reserve', task: { handler: 'stages', payload } };
-    const { finish, retry } = await start({ steps: { reserve: order.reserve, stages, ...more } }, 'second');
-    await finish();
-    expect((await retry()).filter((call) => call !== 'reserve')).toEqual(['succeeded', ...calls]);
-  },
-);
 
 test.each([
   [
@@ -660,19 +489,24 @@ test.each([
 ])('a durable task in %s does not resume with a result that was undone', async (_, task) => {
   const { finish, retry } = await start(
     { steps: { reserve: order.reserve, release: order.release, use: { task } } },
-    'second',
+    'first',
   );
   await finish();
   expect(await retry()).toEqual(['succeeded', 'reserve', 'first(reserve2)', 'second(reserve2)']);
 });
 
-test('the retry of an undone durable step by its own id names the undo step', async () => {
-  const steps = { stages: { task: { handler: 'stages' } }, revert: undo('revert', 'stages') };
-  const { run, finish } = await start({ steps }, 'second');
+test('a failed durable step starts over if it was undone, and keeps work behind an undone step only on request', async () => {
+  const stages = { after: 'reserve', task: { handler: 'stages', payload: 'x' } };
+  const undone = await start({ steps: { reserve: order.reserve, stages, back: undo('back', 'stages') } }, 'second');
+  await undone.finish();
+  expect(await undone.retry()).toEqual(['succeeded', 'first(x)', 'second(x)']);
+  const { finish, retry } = await start(
+    { steps: { reserve: order.reserve, release: order.release, stages } },
+    'second',
+  );
   await finish();
-  const task = reeve.task((await reeve.workflows.get(run.taskId)).steps[0]?.taskId as string);
-  expect(await task.retry()).toMatchObject({ cleanUps: [{ taskId: run.taskId, step: 'revert' }] });
-  await task.finished();
+  await expect(retry()).rejects.toMatchObject({ facts: { inPlace: [{ name: 'stages' }] } });
+  expect(await retry({ keep: true })).toEqual(['succeeded', 'reserve', 'second(x)']);
 });
 
 test('an undone nested workflow starts over, and a step whose undo was skipped is kept', async () => {
@@ -685,7 +519,7 @@ test('an undone nested workflow starts over, and a step whose undo was skipped i
   };
   const { finish, retry } = await start({ steps }, 'ship');
   expect(await finish()).toEqual(['failed', 'reserve', 'charge', 'ship', 'outer']);
-  expect(await retry()).toEqual(['succeeded', 'reserve', 'ship']);
+  expect(await retry({ keep: true })).toEqual(['succeeded', 'reserve', 'ship']);
 });
 
 test('a result that cannot be built undoes the steps', async () => {
@@ -696,8 +530,8 @@ test('a result that cannot be built undoes the steps', async () => {
   expect(await finish()).toEqual(['failed', 'reserve', 'release(reserve1)']);
 });
 
-test('a clean-up step runs again after a step that is redone', async () => {
-  const steps = { ...order, tidy: { after: 'mail', run: 'finished', task: act('tidy') } } as const;
+test('a repeatable clean-up step runs again after a step that is redone', async () => {
+  const steps = { ...order, tidy: { after: 'mail', run: 'finished', repeatable: true, task: act('tidy') } } as const;
   const { finish, retry } = await start({ steps }, 'ship');
   await finish();
   expect(await retry()).toContain('tidy');
@@ -725,27 +559,14 @@ describe('the retry of a task whose hand-written clean-up has run', () => {
     ['a durable step', { steps: { book: { task: { handler: 'book' } } } }, 'free'],
     ['the child of a durable step', { steps: { trip: { task: { handler: 'trip' } } } }, 'free'],
     ['a shard', { steps: { book: { task: { handler: 'book', shards: 1 } } } }, 'free'],
-  ])('names it, and is left out of a bulk retry: %s', async (_, workflow, step) => {
+  ])('is refused, by id and in bulk: %s', async (_, workflow, name) => {
     const { run, tags, finish } = await start(workflow, 'ship', 'pay');
     await finish();
-    const skipped = await reeve.tasks.retry({ tags });
-    expect(skipped).toMatchObject({ tasks: 0, leftOut: { children: 0 } });
-    expect(skipped.leftOut.cleanedUp).toBeGreaterThan(1);
-    for (const options of [{ fresh: true }, { includeCleanedUp: true }])
+    expect(await reeve.tasks.retry({ tags })).toMatchObject({ tasks: 0, leftOut: { refused: 1 } });
+    for (const options of [{ fresh: true }, { keep: true }])
       expect(await reeve.tasks.retry({ tags }, { ...options, dryRun: true })).toMatchObject({ tasks: 1 });
-    expect(await run.retry()).toMatchObject({ cleanUps: [{ step }], warning: expect.stringContaining('--fresh') });
-    expect(await finish()).toEqual(['failed', expect.stringMatching(/ship|pay/), step]);
-  });
-
-  test('names none that a fresh retry has discarded, and no undo step', async () => {
-    const { run, retry, finish } = await start({ steps }, 'ship');
-    await finish();
-    expect(await retry({ fresh: true })).toEqual(['succeeded', 'charge', 'ship']);
-    expect(await run.retry()).toEqual({ taskId: run.taskId, cleanUps: [] });
-    await finish();
-    const undone = await start({ steps: order }, 'ship');
-    await undone.finish();
-    expect(await undone.run.retry()).toMatchObject({ cleanUps: [] });
-    await undone.finish();
+    await expect(run.retry()).rejects.toMatchObject({ code: 'retry_refused', facts: { inPlace: [{ name }] } });
+    await run.retry({ keep: true });
+    expect(await finish()).toEqual(['failed', expect.stringMatching(/ship|pay/)]);
   });
 });

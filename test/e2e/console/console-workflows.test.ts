@@ -66,14 +66,18 @@ describe('a workflow over HTTP', () => {
       detail: expect.stringContaining('"nothing"'),
       advice: expect.stringContaining('list, each, last, clean'),
     });
-    expect(await it.ask(`/workflows/${taskId}/retry`, {})).toEqual({
-      taskId,
-      done: 'retried',
-      cleanUps: [{ taskId, step: 'clean' }],
-      warning: expect.stringContaining('--fresh'),
+    expect(await it.ask(`/workflows/${taskId}/retry`, {})).toMatchObject({
+      status: 409,
+      code: 'retry_refused',
+      reason: 'work_in_place',
+      inPlace: [{ taskId, name: 'clean' }],
+      advice: expect.stringContaining('--keep'),
     });
+    const plan = { taskId, reopen: [{ name: 'each[2]', childId: failure }], discard: [], kept: [{ name: 'clean' }] };
+    const retry = (body: object) => it.ask(`/workflows/${taskId}/retry`, { keep: true, ...body });
+    expect(await retry({ dryRun: true })).toMatchObject({ ...plan, done: 'planned' });
+    expect(await retry({})).toMatchObject({ ...plan, done: 'retried' });
     await it.ask(`/tasks/${taskId}?waitMs=30000`);
-    // An item has two tasks now, and the later one counts.
     const good = (name: string) => ({ name, state: 'succeeded' });
     await stepsAre(taskId, [good('list'), { ...good('each'), tasks: { succeeded: 4 } }, good('last'), good('clean')]);
 

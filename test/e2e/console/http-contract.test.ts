@@ -457,7 +457,6 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call(`POST ${path}/start`, {});
   await call(`POST /tasks/${delayed}/cancel`, {});
   expect((await send(`GET /tasks/${delayed}/stream`)).body).toContain('"type":"finished"');
-  expect(await call(`GET /tasks/${workflow.taskId}/clean-ups`)).toEqual({ cleanUps: [] });
   await call(`POST /workflows/${workflow.taskId}/retry`, {});
   await call('POST /tasks/change', { do: 'delete', filter: {}, dryRun: true });
   await call('POST /schedules/yearly/resume', {});

@@ -134,7 +134,6 @@ export const TABLE: readonly Row[] = [
   row('GET tasks/:id', [['read'], 'queue', API]),
   row('GET tasks/:id/children', [['read'], 'list'], ({ workflowId }) => ({ url: `tasks/${workflowId}/children` })),
   row('GET tasks/:id/steps', [['read'], 'queue', API]),
-  row('GET tasks/:id/clean-ups', [['read'], 'queue']),
   row('GET tasks/:id/value', [['payloads'], 'queue', API], ({ taskId }) => ({ url: `tasks/${taskId}/value?of=payload` })),
   row('GET tasks/:id/value if sensitive', [['payloads', 'reveal'], 'queue', API], (on) => ({ url: `tasks/${on.sensitiveId}/value?of=payload` })),
   row('GET tasks/:id/value masked', [['payloads'], 'queue', API], (on) => ({ url: `tasks/${on.sensitiveId}/value?of=payload&masked=true` })),

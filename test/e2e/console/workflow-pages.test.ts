@@ -67,9 +67,9 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await page.getByRole('button', { name: 'Retry all…' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Retry 0 tasks?').waitFor();
-    await dialog.getByLabel('Tasks with a clean-up or an incomplete undo (2)').selectOption('resume');
+    await dialog.getByLabel('Tasks whose retry is refused (1)').selectOption('keep');
     await dialog.getByText('Retry 1 task?').waitFor();
-    await dialog.getByText('--include-cleaned-up').waitFor();
+    await dialog.getByText(/^reeve tasks retry .*--keep/).waitFor();
     await page.context().close();
   });
 
@@ -96,11 +96,12 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await press('r');
     await expectValue(page, 'document.activeElement?.textContent', 'Retry');
     await press('Enter');
-    const question = page.getByRole('dialog', { name: 'Retry after a clean-up?' });
+    const question = page.getByRole('dialog', { name: 'Retry?' });
+    await question.getByRole('alert').getByText('"tidy"').waitFor();
+    await question.getByRole('radio', { name: 'Resume, and keep the later results' }).press('Space');
     await question.getByText('tidy', { exact: true }).waitFor();
-    await question.getByText(`reeve tasks retry ${taskId} --fresh`).waitFor();
-    await question.getByRole('radio', { name: /^Resume/ }).press('Space');
-    await question.getByRole('button', { name: 'Resume' }).press('Enter');
+    await question.getByText(`reeve tasks retry ${taskId} --keep`).waitFor();
+    await question.getByRole('button', { name: 'Retry' }).press('Enter');
     await question.waitFor({ state: 'detached' });
     await page.locator('.page-header').getByText('succeeded').waitFor();
     await node('tell').getByText('succeeded').waitFor();
@@ -110,8 +111,8 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await row('tell').getByRole('link', { name: 'tell' }).focus();
     await press('r');
     const dialog = page.getByRole('dialog', { name: 'Retry from step tell?' });
-    await dialog.getByText(`reeve workflows retry ${taskId} --from tell`).waitFor();
-    await dialog.getByText('tidy', { exact: true }).waitFor();
+    await dialog.getByText(`reeve tasks retry ${taskId} --from tell`).waitFor();
+    await dialog.getByText('Runs again:').waitFor();
     await dialog.getByRole('button', { name: 'Retry' }).press('Enter');
     await dialog.waitFor({ state: 'detached' });
     await row('index').getByText('in an earlier run').waitFor();

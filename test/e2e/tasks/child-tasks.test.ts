@@ -105,10 +105,13 @@ describe('child tasks', () => {
   );
 
   test(
-    'are submitted again when a finished parent is retried',
+    'are submitted again only when a finished parent is retried from the start',
     async () => {
       const before = notes().length;
       await parent.retry();
+      await parent.result({ timeoutMs: RESULT_MS });
+      expect(notes()).toHaveLength(before);
+      await parent.retry({ fresh: true });
       await parent.result({ timeoutMs: RESULT_MS });
       expect(notes()).toHaveLength(before + 4);
     },

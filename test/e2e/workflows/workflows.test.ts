@@ -112,7 +112,7 @@ describe('a workflow', () => {
       });
       const first = (await reeve.list({ parent: run.taskId, tags: { step: 'first' } })).tasks[0]?.taskId;
 
-      await reeve.workflows.retry(run.taskId);
+      await reeve.workflows.retry(run.taskId, { keep: true });
       const [before, behind] = (await run.result({ timeoutMs: 30_000 })) as readonly string[];
       expect(
         (await reeve.list({ parent: run.taskId, tags: { step: 'first' } })).tasks.map(({ taskId }) => taskId),

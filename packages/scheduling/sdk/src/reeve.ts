@@ -381,7 +381,9 @@ export class Reeve {
       retry: async (options?: RetryOptions) =>
         ({
           taskId,
-          cleanUps: [],
+          reopen: [],
+          discard: [],
+          kept: [],
           ...((await retry.call(handle, options)) as unknown as object),
         }) as unknown as Awaited<RetryPromise>,
       sendSignal: task.sendSignal.bind(task),

@@ -3,13 +3,13 @@ import { ignoreCodes } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import {
   addPlainFolders,
-  FamilyStore,
   IdScan,
   JoinStore,
   listAllTasks,
   PrimaryStore,
   RetryStore,
   readFamilyTask,
+  readStoredRecord,
   TaskChangesStore,
   UniqueStore,
   type UniqueTask,
@@ -88,7 +88,7 @@ async function retry(taskId: TaskId, options?: RetryOptions) {
 async function readEntries(taskId: TaskId) {
   const target = toTarget();
   const parent = await readFamilyTask(target, taskId);
-  return (await new FamilyStore(target).read(parent as NonNullable<typeof parent>)).record.entries;
+  return (await readStoredRecord(target, parent as NonNullable<typeof parent>))?.entries ?? [];
 }
 
 function newKey(): string {
@@ -99,7 +99,8 @@ function newKey(): string {
 async function addJournal(taskId: TaskId): Promise<TaskId> {
   const { layout, client } = stage;
   await addPlainFolders(client, [layout.steps, `${layout.steps}/${bucketOf(taskId)}`]);
-  await client.create(layout.stepsOf(taskId), encodeJournal({ submittedAt: 0, firstRun: 0, run: 0, hasSchema: false }));
+  const { submittedAt } = (await reeve.task(taskId).describe()).spec;
+  await client.create(layout.stepsOf(taskId), encodeJournal({ submittedAt, firstRun: 0, run: 0, hasSchema: false }));
   return taskId;
 }
 
@@ -250,16 +251,15 @@ describe('with a master', () => {
   });
 });
 
-test('a succeeded child cannot be retried until its durable parent has finished', async () => {
+test('a child is retried alone only if its parent is plain, or is still running and has not received its failure', async () => {
   const [durable, plain] = [await addDurable(), (await submit()).taskId];
-  const child = reeve.task(await addChild(durable, {}));
-  await expect(child.retry()).rejects.toMatchObject({ code: 'task_not_finished' });
-  await expect(child.retry({ fresh: true })).rejects.toThrow(durable);
+  const refusal = { code: 'retry_refused', facts: { reason: 'not_root', advice: expect.stringContaining(durable) } };
+  await expect(reeve.task(await addChild(durable, {})).retry({ fresh: true })).rejects.toMatchObject(refusal);
   await reeve.task(await addChild(durable, FAILED)).retry();
   await reeve.task(await addChild(plain, {})).retry();
-  await stage.finish([durable]);
-  await child.retry();
-  expect(await stateOf(child.taskId)).toBe('waiting');
+  const child = await addChild(durable, FAILED);
+  await stage.finish([durable], FAILED);
+  await expect(reeve.task(child).retry()).rejects.toMatchObject(refusal);
 });
 
 describe('the retry of a durable task', () => {
@@ -301,10 +301,8 @@ describe('the retry of a durable task', () => {
     await remove(grandchild);
     await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
     expect(await Promise.all([parent, child, sibling].map(stateOf))).toEqual(['failed', 'failed', 'failed']);
-    await reeve.task(child).retry({ fresh: true });
-    await stage.finish([child], FAILED);
-    await retry(parent);
-    expect((await reeve.task(child).describe()).retried).toMatchObject({ freshRun: 1, resumedBy: { taskId: parent } });
+    await retry(parent, { fresh: true });
+    expect(await stateOf(parent)).toBe('waiting');
   });
 
   test('is refused without a change while another task holds its key', async () => {
@@ -540,19 +538,18 @@ test('a replay that gives a child another id is refused', async () => {
   await expect(stateOf(second)).rejects.toMatchObject({ code: 'task_unknown' });
 });
 
-test('a retry warns about the children with their own id that do not start over', async () => {
-  const workflow = await addWorkflow();
-  const steps = [await addJournal(await submitStep(workflow, 'a')), await addJournal(await submitStep(workflow, 'b'))];
-  const own = await Promise.all(steps.map((step) => addChild(step, {}, { id: newTaskId() })));
-  await stage.finish(steps);
-  const listNamed = async (options: object) => {
-    await stage.finish([workflow]);
-    const { warning = '' } = await reeve.workflows.retry(workflow, options);
-    return own.filter((taskId) => warning.includes(taskId));
-  };
-  expect(await listNamed({})).toEqual([]);
-  expect(await listNamed({ from: 'b' })).toEqual(own.slice(1));
-  expect(await listNamed({ fresh: true })).toEqual(own);
+test('a child that starts over is refused the id of its earlier task', async () => {
+  const [parent, id] = [await addDurable(), newTaskId()];
+  const submitAs = (childKey: string) =>
+    service.answer(
+      { taskId: parent, redriven: 0 },
+      { do: 'submit', task: { handler: 'job', id }, childKey, attached: true },
+      new AbortController().signal,
+    );
+  expect([await submitAs('a'), await submitAs('a (run 2)')]).toMatchObject([
+    { kind: 'done' },
+    { facts: { code: 'task_exists' } },
+  ]);
 });
 
 test('a request that a migration has copied stops a child whose copy is newer than the finished run', async () => {
@@ -621,7 +618,7 @@ describe('the retry of a workflow', () => {
     const resets = (await readEntries(workflow)).flatMap((one) =>
       one.kind === 'reset' ? `${one.step}@${one.run}` : [],
     );
-    expect([resets, await stateOf(a)]).toEqual([['a@1', 'b@2', 'c@2'], 'succeeded']);
+    expect([resets, await stateOf(a)]).toEqual([['a@1', 'b@1', 'b@2'], 'succeeded']);
     expect((await reeve.workflows.get(workflow)).steps.map(({ name }) => name)).toEqual(['a', 'b', 'c']);
   });
 
@@ -653,9 +650,9 @@ describe('the retry of a workflow', () => {
     const step = await addJournal(await submitStep(workflow, 'a'));
     await stage.finish([step], FAILED);
     expect(await resume(other, step)).toMatchObject({ facts: { code: 'refused' } });
-    expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done', value: true }, 'waiting']);
+    expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done' }, 'waiting']);
     await stage.finish([step], FAILED);
-    expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done', value: true }, 'failed']);
+    expect([await resume(workflow, step), await stateOf(step)]).toEqual([{ kind: 'done' }, 'failed']);
   });
 
   test.each([
@@ -677,7 +674,7 @@ describe('the retry of a workflow', () => {
     expect(await stateOf(step)).toBe(state);
   });
 
-  test('gives a nested workflow its new input, and no durable step a new payload', async () => {
+  test('gives a nested workflow its new input, and no step another handler', async () => {
     const workflow = await addWorkflow();
     const nest = (input: number) => ({
       handler: 'workflow:inner',
@@ -688,7 +685,9 @@ describe('the retry of a workflow', () => {
       await addJournal(await submitStep(workflow, 'b')),
     ];
     await stage.finish([nested, durable], FAILED);
-    expect(await resume(workflow, durable, { handler: 'job', payload: 2 })).toEqual({ kind: 'done', value: false });
+    expect(await resume(workflow, durable, { handler: 'other' })).toMatchObject({
+      facts: { code: 'task_not_resumable' },
+    });
     await resume(workflow, nested, nest(2));
     expect(await reeve.task(nested).describe()).toMatchObject({
       state: 'waiting',

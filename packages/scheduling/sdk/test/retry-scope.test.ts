@@ -1,14 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { chosenBy } from '@reeve/task-index';
-import { workflowHandler } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { changeTasks, MatchingTasks, RetryScope, selectTasks } from '../src/changing.ts';
 import { getSession } from '../src/connection/session-access.ts';
 import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
 import type { Reeve, TaskId } from '../src/index.ts';
 import { Stage } from './stage.ts';
-
-const ORDER = { payload: { workflow: { steps: { charge: { task: { handler: 'charge' } } } } } };
 
 let stage: Stage;
 let reeve: Reeve;
@@ -94,19 +91,6 @@ describe('RetryScope', () => {
     expect(await leftOut()).toEqual({ [child]: 'rerun' });
   });
 
-  test('leaves out the new task of a step whose earlier task has had an at-most-once child', async () => {
-    const root = await finished(workflowHandler('order'), ORDER);
-    const addStep = async (step: string) => {
-      setCurrentTaskProvider(() => root);
-      const { taskId } = await reeve.submit(step, null, { tags: { step } });
-      await stage.finish([taskId], { outcome: 'failed' });
-      return taskId;
-    };
-    const [earlier, later] = [await addStep('pay'), await addStep('pay'), await addStep('mail')];
-    await finished('charge', { parent: earlier, once: true });
-    expect(await leftOut()).toEqual({ [root]: 'once', [earlier]: 'once', [later]: 'once' });
-  });
-
   test('leaves out the child of an earlier run', async () => {
     const parent = await finished('parent');
     const child = await finished('child', { parent });
@@ -143,17 +127,6 @@ describe('RetryScope', () => {
     expect(zxids).toEqual(zxids.toSorted((a, b) => a - b));
     await client.multi([layout.task(charge), layout.status(charge)].map((path) => ({ op: 'delete', path })));
     expect(await leftOut()).toEqual({ [root]: 'once' });
-  });
-
-  test('leaves out a workflow only if its at-most-once step has not succeeded', async () => {
-    const workflow = () => finished(workflowHandler('order'), ORDER);
-    const [paid, unpaid] = [await workflow(), await workflow()];
-    await finished('charge', { parent: paid, once: true, outcome: 'succeeded' });
-    await finished('charge', { parent: unpaid, once: true });
-    expect(await leftOut()).toEqual({ [unpaid]: 'once' });
-    expect(await leftOut({ fresh: true })).toEqual({ [paid]: 'once', [unpaid]: 'once' });
-    expect(await reeve.tasks.delete({ parent: unpaid })).toMatchObject({ done: 1 });
-    expect(await leftOut()).toEqual({ [unpaid]: 'once' });
   });
 });
 

@@ -1,6 +1,6 @@
 /* Reads the record of a workflow as the log of a run, and writes the plan of a retry back as entries. */
 
-import type { Call, PlannedCall } from '@reeve/run-log';
+import { type Call, isFailure, type PlannedCall } from '@reeve/run-log';
 import type { ChildLink, FamilyEntry, FamilyRecord, JournalEntry, StepEnd, TaskId } from '@reeve/tasks';
 import { sortTopologically } from './dependencies.ts';
 import { StepLinks } from './step-links.ts';
@@ -22,6 +22,8 @@ export interface StoredSteps {
   readonly entries: readonly JournalEntry[];
   /** The latest task of each key, unless it is deleted. */
   readonly tasks: ReadonlyMap<TaskId, StepTaskFacts>;
+  /** Set for a retry that repeats work, which has to reach every step that depends on that work. */
+  readonly hasAllDependencies?: boolean | undefined;
 }
 
 interface Context extends StoredSteps {
@@ -47,11 +49,11 @@ export function readStepCalls(stored: StoredSteps): readonly Call[] {
     const [single] = own;
     if (isWaitStep(step)) return [{ ...toWaitCall(name, context), dependsOn }];
     if (single === undefined) return [{ ...toGate(name, context), dependsOn }];
-    if (single.key === name) return [{ ...toTaskCall(single, context), dependsOn }];
+    if (single.key === name) return [toTaskCall({ link: single, dependsOn }, context)];
     lastCalls.set(name, toEndName(name));
     return [
       { name, kind: 'gate', state: 'succeeded', dependsOn },
-      ...own.map((link) => ({ ...toTaskCall(link, context), dependsOn: [name] })),
+      ...own.map((link) => toTaskCall({ link, dependsOn: [name] }, context)),
       { ...toGate(name, context), name: toEndName(name), dependsOn: own.map(({ key }) => key) },
     ];
   });
@@ -80,7 +82,19 @@ function toWaitCall(name: StepName, context: Context): Call {
   return { name, kind, state: 'failed', ...judgeFailure(name, links.findOutcome(name), context) };
 }
 
-function toTaskCall(link: ChildLink, context: Context): Call {
+/**
+ * A failure that the last retry has cut, and that its run has not come to, follows none of the outcomes of that run. It is
+ * still due, even if it was allowed.
+ */
+function toTaskCall({ link, dependsOn }: { link: ChildLink; dependsOn: readonly string[] }, context: Context): Call {
+  const { record, links, hasAllDependencies } = context;
+  const call = readTask(link, context);
+  const isCut = link.run < record.run && !links.keepsFailures(readKeyStep(link.key));
+  if (!isCut || !isFailure(call) || context.tasks.get(link.taskId)?.settled) return { ...call, dependsOn };
+  return { ...call, state: 'interrupted', settled: false, dependsOn: hasAllDependencies ? dependsOn : [] };
+}
+
+function readTask(link: ChildLink, context: Context): Call {
   const { workflow, links, tasks } = context;
   const name = readKeyStep(link.key);
   const outcome = links.findOutcome(name);

@@ -134,12 +134,6 @@ describe('fallbacks', () => {
     expect([play(workflow).cache, play(workflow, { primary: FAILS }).cache]).toEqual(['not_needed', 'failed']);
   });
 
-  test('settle the failures before them only by a success', () => {
-    const { rules } = new WorkflowState({ workflow: { version: 3, steps } });
-    expect(rules.listSettledFailures('stub', { kind: 'succeeded' })).toEqual(['cache', 'primary']);
-    expect(rules.listSettledFailures('cache', { kind: 'failed', started: true, isAllowed: true })).toEqual([]);
-  });
-
   test.each<[Steps, string]>([
     [{ cache: { fallbackFor: 'primary', task }, publish: { after: 'primary', task } }, 'afterAny: [primary, cache]'],
     [

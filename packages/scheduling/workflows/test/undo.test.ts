@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { FamilyRecord, type TaskId, type TaskStatus } from '@reeve/tasks';
-import { checkWorkflow, findStepStates, findUndoState, findUsage, listUndoPairs, type PastTask } from '../src/index.ts';
+import { FamilyRecord } from '@reeve/tasks';
+import { checkWorkflow, findStepStates, findUsage, listUndoPairs } from '../src/index.ts';
 
 const task = { handler: 'work' };
 const undo = { undoes: 'a', task };
@@ -53,28 +53,6 @@ describe('checkWorkflow() with undo steps', () => {
 test('listUndoPairs() reverses the order of the dependencies, not that of the definition', () => {
   const steps = { ub: { undoes: 'b', task }, b: { after: 'a', task }, a: { task }, ua: undo };
   expect(listUndoPairs({ steps }).map(({ name }) => name)).toEqual(['ub', 'ua']);
-});
-
-describe('findUndoState()', () => {
-  const past = (run: number, outcome: TaskStatus['outcome'], more: Partial<PastTask> = {}): PastTask => ({
-    ...{ taskId: `${outcome} ${run}` as TaskId, submittedIn: run, run, wasRetried: false },
-    status: { outcome, attempts: outcome === 'expired' ? 0 : 1, finishedAt: 0 },
-    ...more,
-  });
-  const [done, failed, unstarted] = [past(0, 'succeeded'), past(0, 'failed'), past(0, 'expired')];
-  const retried = past(0, 'succeeded', { run: 1, wasRetried: true });
-
-  test.each([
-    ['a task that never began', [unstarted], [], {}],
-    ['a task behind one that never began', [past(1, 'expired'), failed], [], { standing: failed }],
-    ['an undone task', [done], [done], { sinceRun: 1 }],
-    ['an undo that never began', [done], [unstarted], { standing: done }],
-    ['a failed undo', [done], [failed], { sinceRun: 1, incomplete: failed }],
-    ['the failed undo of a deleted task', [], [failed], { sinceRun: 1, incomplete: failed }],
-    ['a task that was retried by its id after its undo', [retried], [done], { sinceRun: 0, standing: retried }],
-  ])('%s', (_, tasks, undos, state) => {
-    expect(findUndoState({ tasks, undos })).toEqual({ sinceRun: Number.NEGATIVE_INFINITY, ...state });
-  });
 });
 
 test('findStepStates() keeps the skip of a fallback only while its step has the same outcome', () => {

@@ -150,6 +150,8 @@ export class UndoSteps {
     // A task can outlive the run that submitted it. It may then be cancelled before it begins.
     const status = await tasks.awaitEnd(taskId);
     const work = status.outcome === 'succeeded' ? undefined : await tasks.history.readWork(taskId);
+    // Only the task can complete its own undo, which it does when it resumes.
+    if (work?.hasOpenUndo) return failedToStart(key, `Task ${taskId} has an undo that has failed or not run.`);
     if (work?.isInPlace === false) return { kind: 'absent' };
     const prepared = prepare();
     if (typeof prepared === 'string') return failedToStart(key, prepared);

@@ -1,7 +1,7 @@
 import { messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { parseRunKey } from '@reeve/run-log';
+import { parseRunKey, toRunKey } from '@reeve/run-log';
 import {
   type BlobWaits,
   existAll,
@@ -15,6 +15,7 @@ import {
   type AttemptHolder,
   type ChildLink,
   type FamilyEntry,
+  type FamilyRecord,
   isWorkflow,
   Layout,
   type RecordPage,
@@ -116,6 +117,8 @@ interface Submission {
   readonly ignoresQuota?: boolean | undefined;
   readonly isUnwanted?: () => boolean;
   readonly page?: RecordPage | undefined;
+  /** The earlier tasks of a durable parent's child that starts over. */
+  readonly replaces?: readonly TaskId[] | undefined;
 }
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
@@ -400,15 +403,17 @@ export class ChildTasks {
     const pages = record.toPages([...entries, own]);
     if (pages.length > 1) await record.write(pages.slice(0, -1));
     const task = verb === 'submit_step' ? withoutPredecessors(submission.task) : submission.task;
-    const placed = await this.#submitFenced(parent, { ...submission, task, page: pages.at(-1) }, signal).catch(
-      async (error) => {
-        if (!isUnwanted?.()) throw error;
-        // An unanswered write may have been applied, even through another server. Its workflow must then stop the task.
-        await this.#connection.run((client, request) => client.sync(this.#handles.layout.root, request), {});
-        if ((await this.#readStep(parent, taskId, signal)) === undefined) throw error;
-        return { taskId, how: 'found' } as const;
-      },
-    );
+    const placed = await this.#submitFenced(
+      parent,
+      { ...submission, task, page: pages.at(-1), replaces: listReplaced(record.record, own.key) },
+      signal,
+    ).catch(async (error) => {
+      if (!isUnwanted?.()) throw error;
+      // An unanswered write may have been applied, even through another server. Its workflow must then stop the task.
+      await this.#connection.run((client, request) => client.sync(this.#handles.layout.root, request), {});
+      if ((await this.#readStep(parent, taskId, signal)) === undefined) throw error;
+      return { taskId, how: 'found' } as const;
+    });
     if (placed.how === 'found') await record.write(pages.slice(-1));
     if (verb === 'submit') return placed;
     if (placed.how !== 'joined') return { ...placed, link: own } as StepPlacement;
@@ -430,7 +435,20 @@ export class ChildTasks {
   /** @throws ReeveError `invalid_task`, synchronously */
   #submit(
     parent: RequestingParent,
-    { do: verb, task, mark, trace, schedule, attached, cleanUp, ignoresQuota, shard, isUnwanted, page }: Submission,
+    {
+      do: verb,
+      task,
+      mark,
+      trace,
+      schedule,
+      attached,
+      cleanUp,
+      ignoresQuota,
+      shard,
+      isUnwanted,
+      page,
+      replaces,
+    }: Submission,
     signal: AbortSignal,
   ): Promise<ChildPlacement> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
@@ -446,7 +464,8 @@ export class ChildTasks {
       isUnwanted,
       child,
       childKey: verb === 'submit' && mark && 'key' in mark ? mark.key : undefined,
-      replaces: mark && parent.redriven > 0 && !parent.restarts ? listEarlierChildIds(parent, mark) : undefined,
+      replaces:
+        replaces ?? (mark && parent.redriven > 0 && !parent.restarts ? listEarlierChildIds(parent, mark) : undefined),
       trace,
       schedule,
       attached,
@@ -501,6 +520,12 @@ function withoutPredecessors(task: TaskRequest): TaskRequest {
   return 'handler' in task && isWorkflow({ work: task })
     ? { ...task, payload: withPredecessorsOf(undefined, task.payload) }
     : task;
+}
+
+/** Returns the task that the last generation of a child had, if it has had one. */
+function listReplaced(record: FamilyRecord, runKey: string): readonly TaskId[] | undefined {
+  const { key, generation } = parseRunKey(runKey);
+  return generation === 0 ? undefined : record.listTasks(toRunKey(key, generation - 1)).map(({ taskId }) => taskId);
 }
 
 /** Whether the task has ended without a chance to undo its steps, and so to set `undoFailed`. */

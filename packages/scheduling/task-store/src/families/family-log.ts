@@ -168,7 +168,13 @@ export class FamilyLog {
       await readFamilyOutlines(this.#target, [...taskIds], this.#request),
       line,
     );
-    const calls = readStepCalls({ workflow, record, entries: journal?.entries ?? [], tasks }) as TaskLog['calls'];
+    const calls = readStepCalls({
+      workflow,
+      record,
+      entries: journal?.entries ?? [],
+      tasks,
+      hasAllDependencies: this.#isDeep,
+    }) as TaskLog['calls'];
     return { ...toLeaf(outline), calls, family, workflow };
   }
 

@@ -118,7 +118,7 @@ const DETAILS = Object.entries({
 const SERVICE_DETAILS = Object.entries({
   'apps/history': ['completeness'],
   'apps/library': [
-    ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from',],
+    ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from'],
     ...['code-change-histories', 'code-changes-in-retries'],
     ...['start-reeve', 'step-limits', 'undo-children', 'web/chat-interruptions', 'workflow-branching'],
     ...['workflow-families', 'workflow-signals', 'workflow-standing-steps', 'workflow-undo'],

@@ -110,15 +110,13 @@ test('a retry by filter leaves out a superseded task with its child, and retries
   expect(await reeve.find({ handler: 'turn', unique: 'chat' })).toMatchObject({ taskId: latest.taskId });
 });
 
-test('the retry of a parent names a child that its sibling has superseded, and runs only the sibling', async () => {
+test('the retry of a parent keeps the failure of a child that its sibling has superseded, and runs only the sibling', async () => {
   const ran: unknown[] = [];
-  const children: string[] = [];
   const child = (name: unknown) => Promise.reject(new Error(`run ${ran.push(name)}`));
   const parent = durableHandler({
     run: async (_, { submit }) => {
       for (const name of ['old', 'new']) {
         const task = await submit('child', name, { childKey: name, unique: { key: 'key', latestOnly: true } });
-        children.push(task.taskId);
         await task.finished();
       }
       throw new Error('incomplete');
@@ -128,8 +126,7 @@ test('the retry of a parent names a child that its sibling has superseded, and r
   atTestEnd(stop);
   const task = await reeve.submit('parent');
   await task.finished();
-  const retried = await task.retry();
-  expect(retried.warning).toContain(`superseded them: ${children[0]}.`);
+  await task.retry();
   await task.finished();
   expect(ran).toEqual(['old', 'new', 'new']);
 });

@@ -64,13 +64,13 @@ test.each<[string, Steps, object]>([
   [
     'a replaced nested workflow',
     { card: { task: nest({ pay: { task: fail } }) }, wallet: { fallbackFor: 'card', task: pass } },
-    { refused: 2 },
+    { refused: 1, children: 1 },
   ],
   ['a step after an undo', undone, { once: 1, refused: 1 }],
   [
     'a nested step after an undo',
     { ...undone, ship: { after: 'charge', task: nest({ pack: { task: fail } }) } },
-    { once: 1, refused: 2 },
+    { once: 1, refused: 1, children: 1 },
   ],
   ['a step after a clean-up', cleanedUp, { refused: 1, children: 1 }],
   [

@@ -190,6 +190,42 @@ describe('the retry of a workflow', () => {
     expect(await finish(run)).toEqual(['succeeded', 'charge', 'refund', 'charge', 'ship']);
   });
 
+  test('with a renamed step is refused, until from names the old one', async () => {
+    faults.set('ship', 'down');
+    const run = await submit({ charge, ship });
+    await run.finished();
+    faults.clear();
+    const workflow = { steps: { pay: charge, ship: { ...ship, after: 'pay' } } };
+    for (const keep of [false, true])
+      await expect(reeve.workflows.retry(run.taskId, { workflow, keep })).rejects.toMatchObject(
+        refusal('work_in_place', 'charge'),
+      );
+    await reeve.workflows.retry(run.taskId, { workflow, from: 'charge' });
+    expect(await finish(run)).toEqual(['succeeded', 'charge', 'charge', 'ship']);
+  });
+
+  test('with a correction keeps a changed result on request, and the id of a step whose task is the same', async () => {
+    faults.set('ship', 'lossy');
+    const run = await submit({ charge, ship });
+    await run.finished();
+    faults.clear();
+    const check = { after: 'charge', ...act('check') };
+    const workflow = { steps: { charge: act('charge', { retries: 1 }), check, ship: { ...ship, after: 'check' } } };
+    await expect(reeve.workflows.retry(run.taskId, { workflow })).rejects.toMatchObject(
+      refusal('work_in_place', 'charge'),
+    );
+    await reeve.workflows.retry(run.taskId, { workflow, keep: true });
+    expect(await finish(run)).toEqual(['succeeded', 'charge', 'ship', 'check']);
+  });
+
+  test('with a correction starts a failed step over whose task has changed', async () => {
+    faults.set('ship', 'down');
+    const run = await submit({ charge, ship: { ...ship, task: { handler: 'shipPaid' } } });
+    await run.finished();
+    await reeve.workflows.retry(run.taskId, { workflow: { steps: { charge, ship: { ...ship, ...act('post') } } } });
+    expect(await finish(run)).toEqual(['succeeded', 'charge', 'post']);
+  });
+
   test('repeats a repeatable step that follows an undone one', async () => {
     faults.set('ship', 'down');
     const run = await submit({

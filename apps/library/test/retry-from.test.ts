@@ -332,7 +332,7 @@ test.each([
   await napping.finished();
   await napping.retry({ fromRelease: 'bad' });
   expect(await reeve.tasks.retry({ queue }, { fromRelease: 'bad' })).toMatchObject({ done: 2 });
-  await Promise.all([hasty, napping].map((task) => task.sendSignal('end')));
+  await Promise.all([hasty, napping].map((task) => task.sendSignal('end', null, { id: 'late' })));
   await Promise.all(tasks.map((task) => task.result()));
   expect(tasks.map((_, at) => listEffects(`${queue} ${at}`))).toEqual([branch, `ship@${next}`, `ship@${next}`]);
   expect((await reeve.tasks.retry({ queue, state: 'succeeded' }, { fromRelease: 'bad' })).tasks).toBe(0);
@@ -372,10 +372,12 @@ test('fromRelease repairs the descendants under their ids, and repeats only what
   await Promise.all([sale.result(), undoing.finished()]);
   await bad.drain();
   await deployShop(queue, 'fixed');
-  const repair = (filter: object) =>
-    reeve.tasks.retry({ queue, state: ['succeeded', 'failed'], ...filter }, { fromRelease: 'bad' });
+  const repair = (filter: object, options = {}) =>
+    reeve.tasks.retry({ queue, state: ['succeeded', 'failed'], ...filter }, { fromRelease: 'bad', ...options });
   expect(await repair({ handler: 'quote' })).toMatchObject({ tasks: 0, leftOut: { refused: 1, children: 0 } });
-  expect(await repair({})).toMatchObject({ tasks: 2, done: 2, leftOut: { refused: 0, children: 3 } });
+  // The child of `undoing` is in place behind an undone step.
+  expect(await repair({}, { dryRun: true })).toMatchObject({ tasks: 1, leftOut: { refused: 1, children: 3 } });
+  expect(await repair({}, { keep: true })).toMatchObject({ done: 2, leftOut: { refused: 0, children: 3 } });
   await Promise.all([sale.result(), undoing.result()]);
   expect(listEffects('sale')).toBe(
     'open@good hold@good rate@bad price@bad charge-1@bad rate@fixed price@fixed charge-100@fixed',

@@ -288,12 +288,13 @@ describe('an undo that a forced cancellation has skipped', () => {
     expect(await finish()).toEqual(['failed', 'charge']);
     expect((await run.finished()).error).toMatchObject({ undoFailed: true });
     const workflow = { version: 3, steps: { card: charge } };
-    await expect(retry({ workflow })).rejects.toMatchObject({
+    await expect(retry({ workflow })).rejects.toMatchObject({ facts: { inPlace: [{ name: 'card' }] } });
+    await expect(retry({ workflow, from: 'card' })).rejects.toMatchObject({
       facts: { inPlace: [{ taskId: step.taskId, name: 'charge' }] },
     });
     const count = async (options: object) => (await reeve.tasks.retry({ tags }, { ...options, dryRun: true })).tasks;
     expect([await count({ fresh: true }), await count({ fresh: true, force: true })]).toEqual([0, 1]);
-    expect(await retry({ workflow, force: true })).toEqual(['succeeded', 'charge']);
+    expect(await retry({ workflow, from: 'card', force: true })).toEqual(['succeeded', 'charge']);
   });
 
   test('is visible to a durable parent', async () => {

@@ -4,13 +4,13 @@ import type { TransactionPart } from '@reeve/client';
 import {
   addBucket,
   addPlainFolders,
-  FamilyStore,
   type FamilyTask,
-  IdScan,
   initialise,
   initialiseForWorker,
+  openFamily,
   PrimaryStore,
   readFamilyTask,
+  readStoredRecord,
   requireCurrentData,
   SignalStore,
   writePages,
@@ -77,16 +77,12 @@ async function addOldData(stage: Stage) {
   return { workflow, a, b, durable, ownId };
 }
 
-function openFamilies({ client, layout }: Stage): FamilyStore {
-  return new FamilyStore({ client, layout, scan: new IdScan(async () => []) });
-}
-
 async function readTask(stage: Stage, taskId: TaskId): Promise<FamilyTask> {
   return (await readFamilyTask(stage, taskId)) as FamilyTask;
 }
 
 async function readEntries(stage: Stage, taskId: TaskId) {
-  return (await openFamilies(stage).read(await readTask(stage, taskId))).record.entries;
+  return (await readStoredRecord(stage, await readTask(stage, taskId)))?.entries ?? [];
 }
 
 async function expectMigrated(stage: Stage, ids: Awaited<ReturnType<typeof addOldData>>): Promise<void> {
@@ -182,7 +178,7 @@ test('the replay of a durable task replaces the inferred link of a child', async
   const stage = await openOldStage();
   const { durable, ownId } = await addOldData(stage);
   await migrateWith(stage, await takeOver(stage));
-  const { record, writer } = await openFamilies(stage).open(await readTask(stage, durable));
+  const { record, writer } = await openFamily(stage, await readTask(stage, durable));
   expect(record.entries).toEqual([]);
   const link = { kind: 'child', key: 'mail', taskId: ownId, run: 0 } as const;
   await writePages(stage, writer.toPages([link]));

@@ -68,7 +68,8 @@ class Cluster {
     if (request.do === 'list_stopping') return { kind: 'done', value: this.stopping };
     if (request.do === 'finished' && this.stopping.includes(request.taskId)) return new Promise(() => {});
     if (request.do === 'resume_step') {
-      this.resumptions = request.taskRun;
+      if (this.resumptions === undefined) this.#rerun(request.taskId);
+      else this.resumptions = request.taskRun;
       this.#record.entries.push(...request.entries);
       return { kind: 'done', value: true };
     }
@@ -86,6 +87,11 @@ class Cluster {
               status: task.status,
             },
     };
+  }
+
+  #rerun(taskId: TaskId): void {
+    const status = { outcome: 'succeeded', result: 'again', attempts: 1, finishedAt: 0 } as const;
+    this.#tasks.set(taskId, { status, end: Promise.resolve(status), cancel: () => {} });
   }
 
   #submit(request: Submit): TaskId {
@@ -125,9 +131,9 @@ describe('FanOutAttempt with shards', () => {
     const succeed = cluster.fate;
     cluster.fate = (item) => (item === '1' ? failure : succeed(item));
     expect(await cluster.start(request).result).toMatchObject({ kind: 'failed', error: { code: 'step_failed' } });
-    Object.assign(cluster, { redriven: 1, fate: succeed });
-    expect(await cluster.start(request).result).toEqual({ kind: 'succeeded', result: ['0', '1', '2', '3'] });
-    expect(cluster.submitted.map(({ shard }) => shard?.index)).toEqual([0, 1, 2, 3, 1]);
+    cluster.redriven = 1;
+    expect(await cluster.start(request).result).toEqual({ kind: 'succeeded', result: ['0', 'again', '2', '3'] });
+    expect(cluster.submitted).toHaveLength(4);
   });
 
   test('cancels the shards of an earlier attempt, and starts no others', async () => {

@@ -90,7 +90,10 @@ class World {
     if (answer !== undefined) return answer;
     const { taskId } = request as { taskId: TaskId };
     if (request.do === 'read_step') return { kind: 'done', value: this.left.get(taskId) };
-    if (request.do === 'may_have_effect') return { kind: 'done', value: this.#fates[taskId] !== 'fails' };
+    if (request.do === 'read_work') {
+      const wasInterrupted = this.#fates[taskId] !== 'fails';
+      return { kind: 'done', value: { isInPlace: true, hasOpenUndo: false, wasInterrupted } };
+    }
     if (request.do === 'list_stopping') return { kind: 'done', value: [] };
     if (request.do === 'resume_step') {
       this.record.entries.push(...request.entries);
@@ -334,7 +337,7 @@ describe('a stopping workflow', () => {
 describe('a retried workflow', () => {
   test.each<[string, Workflow['steps'], readonly Left[], readonly string[]]>([
     [
-      'reruns only the failed items',
+      'submits no item again',
       { all: { task, each: [0, 1, 2, 3], parallel: 1 }, next: { task, after: 'all' } },
       [
         [0, 'all[0]', 'succeeded'],
@@ -342,30 +345,7 @@ describe('a retried workflow', () => {
         [0, 'all[2]', 'succeeded'],
         [0, 'all[3]', 'succeeded'],
       ],
-      ['all[1]', 'next'],
-    ],
-    [
-      'reruns steps whose dependency ran in a later run',
-      { a: { task }, b: { task, after: 'a' }, c: { task, after: 'b' } },
-      [
-        [1, 'a', 'succeeded'],
-        [0, 'b', 'succeeded'],
-        [0, 'c', 'succeeded'],
-      ],
-      ['b', 'c'],
-    ],
-    [
-      'reruns them past a skipped step too',
-      {
-        a: { task },
-        maybe: { task, after: 'a', when: { value: { $from: 'input' }, exists: true } },
-        b: { task, after: 'maybe' },
-      },
-      [
-        [1, 'a', 'succeeded'],
-        [0, 'b', 'succeeded'],
-      ],
-      ['b'],
+      ['next'],
     ],
     ['awaits a task that is still running', { a: { task } }, [[0, 'a', 'running']], []],
   ])('%s', async (_, steps, left, asked) => {
@@ -390,79 +370,61 @@ test('clean-up steps of a cancelled retry see the results of earlier runs', asyn
 describe('a retry', () => {
   const chain = { a: { task }, b: { task, after: 'a' } };
 
-  async function retry(world: World, steps: Workflow['steps'] = chain, wish?: 'cancelled') {
+  async function retry(world: World, steps: Workflow['steps'] = chain) {
     world.redriven += 1;
     world.asked.length = 0;
-    return world.begin({ steps }, undefined, wish).outcome;
+    return world.begin({ steps }).outcome;
   }
 
   test.each([
-    ['a task', { task }, ['a', 'b']],
-    ['no items', { task, each: [] }, ['b']],
-    ['a false condition', { task, when: { value: 1, equals: 2 } }, ['b']],
-  ])('starts over from a reset step with %s', async (_, a, asked) => {
+    ['a', ['a']],
+    ['b', ['b']],
+  ])('starts only the reset step %s over', async (step, asked) => {
     const world = new World();
     world.addEarlier([0, 'a', 'succeeded']);
     world.addEarlier([0, 'b', 'succeeded']);
-    world.record.entries.push({ kind: 'reset', step: 'a', run: 1 });
-    await retry(world, { ...chain, a });
+    world.record.entries.push({ kind: 'reset', step, run: 1 });
+    await retry(world);
     expect(world.asked).toEqual(asked);
   });
 
-  test('reruns the steps after one that an operator has retried by its id, and only once', async () => {
-    const world = new World();
-    world.addEarlier([0, 'a', 'succeeded'], { run: 1 });
-    world.addEarlier([0, 'b', 'succeeded']);
-    await retry(world);
-    expect(world.asked).toEqual(['b']);
-    world.addEarlier([1, 'b', 'succeeded'], {}, { taskId: 'b' as TaskId });
-    await retry(world);
-    expect(world.asked).toEqual([]);
-  });
-
-  test('takes the result of an older task that an operator has retried', async () => {
-    const world = new World();
-    world.addEarlier([0, 'a', 'succeeded'], { run: 1 });
-    world.addEarlier([1, 'a', 'failed']);
-    world.redriven = 1;
-    await retry(world);
-    expect(world.asked).toEqual(['b']);
-  });
-
-  test.each([
-    ['plain', [], ['a', 'b']],
-    ['durable', ['a@0'], ['b']],
-    ['workflow', ['a@0'], ['b']],
-  ] as const)('resumes a failed %s task only if it has progress to keep', async (kind, resumed, asked) => {
+  test.each(['plain', 'durable', 'workflow'] as const)('resumes a failed %s task', async (kind) => {
     const world = new World();
     world.addEarlier([0, 'a', 'failed'], { kind });
     expect(await retry(world)).toMatchObject({ kind: 'succeeded' });
-    expect([world.resumed, world.asked]).toEqual([resumed, asked]);
+    expect([world.resumed, world.asked]).toEqual([['a@0'], ['b']]);
   });
 
-  test.each([
-    ['plain', [], ['late']],
-    ['durable', ['owner@0'], []],
-  ] as const)('lets steps that have shared a %s task share its retry, however late', async (kind, resumed, asked) => {
-    const world = new World();
-    const taskId = world.addEarlier([0, 'owner', 'failed'], { kind });
-    world.record.entries.push({ kind: 'child', key: 'late', taskId, run: 0, joined: true });
-    world.addEarlier([0, 'slow', 'running']);
-    world.addEarlier([0, 'slower', 'running']);
-    world.left.set('late', { kind, run: 0 });
-    const steps = { late: { task }, slow: { task }, slower: { task, after: 'slow' }, owner: { task, after: 'slower' } };
-    expect(await retry(world, steps)).toMatchObject({ kind: 'succeeded' });
-    expect([world.resumed, world.asked]).toEqual([resumed, asked]);
-  });
+  test.each(['plain', 'durable'] as const)(
+    'lets steps that have shared a %s task share its retry, however late',
+    async (kind) => {
+      const world = new World();
+      const taskId = world.addEarlier([0, 'owner', 'failed'], { kind });
+      world.record.entries.push({ kind: 'child', key: 'late', taskId, run: 0, joined: true });
+      world.addEarlier([0, 'slow', 'running']);
+      world.addEarlier([0, 'slower', 'running']);
+      world.left.set('late', { kind, run: 0 });
+      const steps = {
+        late: { task },
+        slow: { task },
+        slower: { task, after: 'slow' },
+        owner: { task, after: 'slower' },
+      };
+      expect(await retry(world, steps)).toMatchObject({ kind: 'succeeded' });
+      expect([world.resumed, world.asked]).toEqual([['owner@0'], []]);
+    },
+  );
 
-  test('keeps tolerated failures, also those without a task', async () => {
+  test('keeps the failures that its plan keeps, also those without a task', async () => {
     const world = new World({ 'all[0]': 'refused', 'all[1]': 'fails', last: 'fails' });
     const steps = { all: { task, each: [0, 1, 2], failuresMax: 2 }, last: { task, after: 'all' } };
     await world.begin({ steps }).outcome;
     const status = (outcome: TaskStatus['outcome']) => ({ outcome, attempts: 1, finishedAt: 0 });
+    world.left.set('all[1]', { kind: 'plain', run: 0, status: status('failed') });
     world.left.set('all[2]', { kind: 'plain', run: 0, status: status('succeeded') });
+    world.record.entries.push({ kind: 'kept', step: 'all', run: 1 });
     await retry(world, steps);
-    expect(world.asked).toEqual(['last']);
+    expect([world.resumed, world.asked]).toEqual([[], ['last']]);
   });
 
   test.each([
@@ -481,18 +443,6 @@ describe('a retry', () => {
     expect(await retry(world, { a: { task }, b })).toMatchObject({ kind });
     expect(world.asked).not.toContain('a');
   });
-
-  describe('that is halted, and whose step was retried by its id,', () => {
-    const steps = { pay: { task }, refund: { task, after: 'pay', run: 'failed' } } as const;
-
-    test.each(['running', 'cancelled', 'failed'] as const)('cleans up again if that task is %s', async (state) => {
-      const world = new World({ 'pay@0': 'lasts' });
-      world.addEarlier([0, 'pay', state], { run: 1 });
-      world.addEarlier([0, 'refund', 'succeeded']);
-      await retry(world, steps, 'cancelled');
-      expect(world.asked).toEqual(['refund']);
-    });
-  });
 });
 
 describe('the retry of a workflow whose fallback was not undone', () => {
@@ -509,15 +459,14 @@ describe('the retry of a workflow whose fallback was not undone', () => {
     const world = new World(fates);
     for (const key of ['card', 'ship']) world.addEarlier([0, key, 'failed']);
     for (const key of ['wallet', 'void']) world.addEarlier([0, key, 'succeeded']);
-    world.record.entries.push({ kind: 'tolerated', step: 'card', run: 0 });
     world.redriven = 1;
     return world;
   }
 
   test.each([
-    ['is then skipped', {}, undefined, ['refund@0', 'card', 'ship']],
-    ['then starts over', { card: 'fails' }, 'card', ['refund@0', 'card', 'wallet', 'ship']],
-    ['--from names', {}, 'wallet', ['card', 'ship']],
+    ['is then skipped', {}, undefined, ['refund@0', 'card', 'ship@0']],
+    ['then starts over', { card: 'fails' }, 'card', ['refund@0', 'card', 'wallet', 'ship@0']],
+    ['--force gives up', {}, 'wallet', ['card', 'ship@0']],
   ] as const)('first completes the undo, unless told otherwise, of a step that %s', async (_, fates, from, awaited) => {
     const world = prepare(fates);
     world.addEarlier([0, 'refund', 'failed']);
@@ -531,32 +480,9 @@ describe('the retry of a workflow whose fallback was not undone', () => {
     world.addEarlier([0, 'refund', 'failed']);
     const all = { ...steps, wallet: { ...steps.wallet, ...more } };
     expect(await world.begin({ version: 3, onFailure: 'continue', steps: all }).outcome).toMatchObject({
-      error: { message: expect.stringContaining('--from wallet'), steps: { refund: { state: 'failed' } } },
+      error: { message: expect.stringContaining('--force'), steps: { refund: { state: 'failed' } } },
     });
     expect(world.asked).toEqual([]);
-  });
-
-  test('does not go on without a step whose undo could not start', async () => {
-    const world = new World({ card: 'fails', ship: 'fails', refund: 'refused' });
-    const status = (outcome: TaskStatus['outcome']) => ({ outcome, attempts: 1, finishedAt: 0 });
-    for (const key of ['card', 'ship']) world.left.set(key, { kind: 'plain', run: 0, status: status('failed') });
-    for (const key of ['wallet', 'void']) world.left.set(key, { kind: 'plain', run: 0, status: status('succeeded') });
-    await world.begin({ version: 3, steps }).outcome;
-    expect(world.asked).toContain('wallet');
-
-    const retry = Object.assign(new World({ refund: 'refused' }), {
-      record: world.record,
-      left: world.left,
-      redriven: 1,
-    });
-    retry.record.entries.push({ kind: 'reset', step: 'card', run: 1 });
-    const message = expect.stringMatching(/still in place.*--from wallet/);
-    expect(await retry.begin({ version: 3, steps }).outcome).toMatchObject({ error: { message } });
-    expect(retry.asked).not.toContain('ship');
-
-    retry.redriven = 2;
-    retry.record.entries.push({ kind: 'reset', step: 'wallet', run: 2 });
-    expect(await retry.begin({ version: 3, steps }).outcome).toMatchObject({ kind: 'succeeded' });
   });
 });
 

@@ -182,13 +182,14 @@ describe('a workflow with sleep and signal steps', () => {
 
   test.each([
     ['keeps a signal if the steps before it do not run again', false, { hours: 24 }],
-    ['asks for a new signal if a step before it runs again', true, { signals: ['approve', 'reject'], hours: 72 }],
+    ['asks for a new signal if it starts the step over', true, { signals: ['approve', 'reject'], hours: 72 }],
   ])('a retry %s', async (_, isRebuilt, conditions) => {
     const stored = new StoredWorkflow(approval);
     stored.signals.push({ name: 'approve' });
     await stored.suspend();
     stored.redriven = 1;
-    if (isRebuilt) stored.record.entries.push({ kind: 'reset', step: 'build', run: 1 });
+    for (const step of isRebuilt ? ['build', 'approve'] : [])
+      stored.record.entries.push({ kind: 'reset', step, run: 1 });
     expect(await stored.suspend()).toEqual(conditions);
   });
 

@@ -135,7 +135,7 @@ function listBlocking(
 }
 
 /** Whether the call, or one inside it, is in place and would not be tried again. An unfinished child counts. */
-function hasResult(call: Call): boolean {
+export function hasResult(call: Call): boolean {
   if (!isInPlace(call)) return false;
   return isFailure(call)
     ? call.task?.calls.some(hasResult) === true

@@ -214,7 +214,7 @@ describe('with a master', () => {
   test('a deletion keeps a run that began after its request', async () => {
     const { child } = await addFailedFamily();
     const { deleted, carryOut } = await requestDeletion([child]);
-    await reeve.task(child).retry();
+    await new TaskChangesStore(stage.client, stage.layout).redrive(child, {});
     await stage.finish([child]);
     await carryOut();
     expect([await deleted, await stateOf(child)]).toEqual([[], 'succeeded']);
@@ -456,6 +456,8 @@ describe('a change that another client overtakes', () => {
     return new TaskChangesStore(client, stage.layout);
   }
 
+  const resume = (child: TaskId) => new TaskChangesStore(stage.client, stage.layout).redrive(child, {});
+
   async function addFamily() {
     const parent = await addDurable();
     const child = await addChild(parent, {});
@@ -478,14 +480,14 @@ describe('a change that another client overtakes', () => {
 
   test('a deletion that misses a retried child leaves the parent resumable', async () => {
     const { parent, child } = await addFamily();
-    expect(await overtakenBy(child, () => reeve.task(child).retry()).remove([child])).toEqual([]);
+    expect(await overtakenBy(child, () => resume(child)).remove([child])).toEqual([]);
     await reeve.task(parent).retry();
   });
 
   test('a deletion that misses its first child marks the parent with the next', async () => {
     const { parent, child } = await addFamily();
     const newest = await addChild(parent, {});
-    expect(await overtakenBy(newest, () => reeve.task(newest).retry()).remove([newest, child])).toEqual([child]);
+    expect(await overtakenBy(newest, () => resume(newest)).remove([newest, child])).toEqual([child]);
     await expect(reeve.task(parent).retry()).rejects.toMatchObject({ code: 'task_not_resumable' });
   });
 

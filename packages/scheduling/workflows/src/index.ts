@@ -1,4 +1,4 @@
-export { applyCorrection } from './changed-steps.ts';
+export { applyCorrection, type Correction, correctCalls } from './changed-steps.ts';
 export * from './check.ts';
 export * from './condition.ts';
 export * from './dependencies.ts';

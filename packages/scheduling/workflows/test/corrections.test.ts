@@ -23,7 +23,7 @@ describe('applyCorrection()', () => {
 
   test('keeps the payload of a nested workflow that is only spelled differently, so that it resumes', () => {
     const [before, after] = [wrap(nest(wrap({ task, after: 'a' }))), wrap(nest(wrap({ task, after: ['a'] })))];
-    expect(applyCorrection(before, after)).toEqual({ workflow: before, changed: [], dropped: [] });
+    expect(applyCorrection(before, after)).toEqual({ workflow: before, changed: [], rewired: [], dropped: [] });
   });
 
   test('drops the steps that are missing or have become undo steps', () => {

@@ -80,7 +80,7 @@ function addRetry(workflows: Command, act: Act): void {
           'Retry a finished workflow. Reruns the steps that did not succeed or were undone, unless that would discard work in place.',
         )
         .addArgument(nameArgument('task', '<id>'))
-        .option('--file <file>', 'Continue with this corrected definition, and also rerun the steps that it changes')
+        .option('--file <file>', 'Continue with this corrected definition')
         .option('--dry-run', 'Show the plan without retrying'),
     ),
   )

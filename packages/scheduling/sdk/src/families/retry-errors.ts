@@ -20,12 +20,19 @@ const REFUSALS = {
   },
 } as const;
 
-export function refusedError(
-  taskId: TaskId,
-  reason: keyof typeof REFUSALS,
-  inPlace: readonly PlannedCall[],
-): ReeveError {
-  const { problem, advice } = REFUSALS[reason];
+const CORRECTION_ADVICE =
+  'To retain the results of changed steps, add --keep. To repeat a step, or to drop or rename one, name it or an earlier step with --from.';
+
+interface Refusal {
+  readonly reason: keyof typeof REFUSALS;
+  readonly inPlace: readonly PlannedCall[];
+  /** Set if the retry has a corrected definition. */
+  readonly isCorrected?: boolean;
+}
+
+export function refusedError(taskId: TaskId, { reason, inPlace, isCorrected }: Refusal): ReeveError {
+  const { problem } = REFUSALS[reason];
+  const advice = isCorrected && reason === 'work_in_place' ? CORRECTION_ADVICE : REFUSALS[reason].advice;
   const names = inPlace.map(
     (call) => quoteValue(call.name) + (call.taskId === taskId ? '' : ` of task ${call.taskId}`),
   );

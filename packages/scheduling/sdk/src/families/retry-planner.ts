@@ -83,11 +83,12 @@ export class RetryPlanner {
     if (!request.isResumed && !correction?.changed.includes(from ?? '')) requireStart(log, { ...request, from });
     const root = request.isByParent || request.isResumed ? undefined : await this.#findRoot(stored, options);
     if (root !== undefined) throw notRootError(taskId, root);
-    const names = new Set([from, ...(correction?.changed ?? []), ...(correction?.dropped ?? [])]);
-    const starts = log.calls.flatMap(({ name }) => (names.has(name) ? name : []));
-    const { plan, write } = await planTaskRetry(log, { ...request, from: starts, corrected: correction?.workflow });
-    if (plan.refused !== undefined)
-      throw refusedError(taskId, plan.refused === 'undo_not_run' ? plan.refused : 'work_in_place', plan.inPlace);
+    const starts = log.calls.flatMap(({ name }) => (name === from ? name : []));
+    const { plan, write } = await planTaskRetry(log, { ...request, from: starts, correction });
+    if (plan.refused !== undefined) {
+      const reason = plan.refused === 'undo_not_run' ? plan.refused : 'work_in_place';
+      throw refusedError(taskId, { reason, inPlace: plan.inPlace, isCorrected: correction !== undefined });
+    }
     if (request.fresh !== true) requireReplaceable(log, plan);
     return { log, plan, write, workflow: correction?.workflow };
   }

@@ -306,7 +306,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     refuseLatestOnly(run);
     if (fresh !== true) refuseRecordedWork(run);
     if ((from ?? fromRelease) !== undefined) throw unknownStartError(options, []);
-    if (run.status.error?.undoFailed && force !== true) throw refusedError(this.taskId, 'undo_not_run', []);
+    if (run.status.error?.undoFailed && force !== true)
+      throw refusedError(this.taskId, { reason: 'undo_not_run', inPlace: [] });
     if (dryRun === true) return new SubmittedTask<Result>(this.taskId, this.#context, this.#origin);
     const spec = toRetrySpec(run, { now: Date.now(), ...shortText(by, 'by') });
     const placed = await this.#context.archive?.submitter

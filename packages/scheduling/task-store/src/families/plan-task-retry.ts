@@ -1,13 +1,13 @@
 /* Asks the planner about the retry of one task, and turns its answer into what that retry stores. Writes nothing. */
 
 import { type Call, type Family, type PlannedCall, planRetry, type RetryPlan, type RetryRequest } from '@reeve/run-log';
-import type { FamilyEntry, RecordPage, Retried } from '@reeve/tasks';
-import type { Workflow } from '@reeve/workflows';
+import type { RecordPage, Retried } from '@reeve/tasks';
+import type { Correction } from '@reeve/workflows';
 import { loadWorkflows, type TaskLog } from './family-log.ts';
 
 export interface TaskRetryRequest extends RetryRequest {
-  /** The definition that replaces that of a workflow. `from` has the steps that it changes or drops. */
-  readonly corrected?: Workflow | undefined;
+  /** Replaces the definition of a workflow. */
+  readonly correction?: Correction | undefined;
   /** Set if its parent gives the task another payload. */
   readonly hasNewPayload?: boolean | undefined;
 }
@@ -29,10 +29,10 @@ export interface TaskRetryPlan {
 const PAYLOAD: Call = { name: 'reeve:payload', kind: 'gate', state: 'succeeded', order: 0, undo: 'done' };
 
 export async function planTaskRetry(log: TaskLog, request: TaskRetryRequest): Promise<TaskRetryPlan> {
-  const { fresh, force, fromRelease, hasNewPayload } = request;
-  const abandoned = force || fresh ? [] : await listAbandonedUndos(log, request);
-  if (abandoned.length > 0) return { plan: { refused: 'undo_not_run', inPlace: abandoned }, write: {} };
-  const plan = planRetry(hasNewPayload ? withPayloadCall(log) : log, request);
+  const { fresh, force, from = [], fromRelease, hasNewPayload } = request;
+  const correction = fresh ? undefined : request.correction;
+  const corrected = correction && (await planCorrection(log, correction, request));
+  const plan = corrected?.plan ?? planRetry(hasNewPayload ? withPayloadCall(log) : log, request);
   if (plan.refused !== undefined) return { plan, write: {} };
   if (fresh) return { plan, write: { fresh } };
   const keep = request.keep || request.repeatCaught;
@@ -41,10 +41,15 @@ export async function planTaskRetry(log: TaskLog, request: TaskRetryRequest): Pr
   const cut = plan.tasks[0]?.cut;
   const isOwn = ({ taskId }: PlannedCall) => taskId === log.taskId;
   const calls = { reopen: plan.reopen.filter(isOwn), discard: plan.discard.filter(isOwn) };
+  const named = { from: [...from, ...(corrected?.named ?? [])], force: force === true };
+  const steps = log.workflow
+    ? (await loadWorkflows()).toRetryEntries({ run, calls: log.calls, ...calls, ...named })
+    : [];
+  const resets = (corrected?.undoSteps ?? []).map((step) => ({ kind: 'reset', step, run }) as const);
   const write = {
     ...(Object.keys(flags).length > 0 && { flags }),
     ...(cut && { cuts: [...(log.journal?.cuts ?? []), { ...cut, run }] }),
-    pages: log.family?.writer?.toPages(await toEntries(log, { ...request, ...calls })),
+    pages: log.family?.writer?.toPages([...steps, ...resets]),
   };
   return { plan, write };
 }
@@ -54,36 +59,30 @@ function withPayloadCall({ taskId, kind, calls }: TaskLog): Family {
   return { taskId, kind, calls: kind === 'plain' ? calls : [PAYLOAD, ...calls.map(follow)] };
 }
 
-/** The calls whose undo step a correction renames, drops or points at another step. Their undos could not be found again. */
-async function listDisowned({ calls, workflow }: TaskLog, corrected: Workflow | undefined) {
-  if (workflow === undefined || corrected === undefined) return { undoSteps: [], calls: [] };
-  const { readKeyStep } = await loadWorkflows();
-  const lost = Object.entries(workflow.steps).filter(
-    ([name, { undoes }]) => undoes !== undefined && corrected.steps[name]?.undoes !== undoes,
+/**
+ * A step that the correction starts over counts as undone, so that the work which follows it refuses the retry.
+ * `undoSteps` are renamed, dropped or point at another step, so their tasks could not be found again.
+ */
+async function planCorrection(log: TaskLog, correction: Correction, request: RetryRequest) {
+  const { correctCalls, readKeyStep } = await loadWorkflows();
+  const { taskId, kind, calls } = log;
+  const lost = Object.entries(log.workflow?.steps ?? {}).filter(
+    ([name, { undoes }]) => undoes !== undefined && correction.workflow.steps[name]?.undoes !== undoes,
   );
   const undone = new Set(lost.map(([, { undoes }]) => undoes));
-  return { undoSteps: lost.map(([name]) => name), calls: calls.filter(({ name }) => undone.has(readKeyStep(name))) };
-}
-
-async function listAbandonedUndos(log: TaskLog, { corrected }: TaskRetryRequest): Promise<readonly PlannedCall[]> {
-  const { calls } = await listDisowned(log, corrected);
-  return calls.flatMap(({ name, kind, state, undo }) =>
-    undo === 'begun' ? { taskId: log.taskId, name, kind, state } : [],
+  const disowned = calls.filter(({ name }) => undone.has(readKeyStep(name)));
+  const { restarted, held } = correctCalls(calls, correction, request.keep === true || request.repeatCaught === true);
+  const result = { undoSteps: lost.map(([name]) => name), named: [...disowned, ...restarted].map(({ name }) => name) };
+  const unchecked = [...new Set([...restarted, ...disowned.filter(({ undo }) => undo === 'begun')])];
+  const undos = planRetry({ taskId, kind, calls: unchecked }, { fresh: true, force: request.force });
+  if (undos.refused !== undefined) return { ...result, plan: undos };
+  const isRestarted = new Set(restarted);
+  const toUndone = (call: Call): Call => (isRestarted.has(call) ? { ...call, undo: 'done', thrown: true } : call);
+  const plan = planRetry({ taskId, kind, calls: calls.map(toUndone) }, request);
+  if (plan.refused !== undefined) return { ...result, plan };
+  const repeated = new Set(
+    [...plan.reopen, ...plan.discard].flatMap((call) => (call.renewed && call.taskId === taskId ? call.name : [])),
   );
-}
-
-async function toEntries(
-  log: TaskLog,
-  request: TaskRetryRequest & Record<'reopen' | 'discard', readonly PlannedCall[]>,
-): Promise<readonly FamilyEntry[]> {
-  if (log.workflow === undefined) return [];
-  const { toRetryEntries } = await loadWorkflows();
-  const { reopen, discard, from = [], force = false, corrected } = request;
-  const run = log.stored.run + 1;
-  const disowned = await listDisowned(log, corrected);
-  const named = [...from, ...disowned.calls.map(({ name }) => name)];
-  return [
-    ...toRetryEntries({ run, calls: log.calls, reopen, discard, from: named, force }),
-    ...disowned.undoSteps.map((step) => ({ kind: 'reset', step, run }) as const),
-  ];
+  const inPlace = held.flatMap(({ name, kind, state }) => (repeated.has(name) ? [] : { taskId, name, kind, state }));
+  return { ...result, plan: inPlace.length === 0 ? plan : ({ refused: 'work_in_place', inPlace } as const) };
 }

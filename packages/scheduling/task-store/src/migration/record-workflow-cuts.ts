@@ -67,7 +67,9 @@ export async function inferCuts(workflow: Workflow, record: FamilyRecord): Promi
         .filter((run) => run < record.run),
     );
     const stale = isCleanupStep(step) ? before('changed') : isSignalStep(step) ? before('redone') : NEVER;
-    const restarted = Math.max(links.since(name), before('restarted'), isCleanupStep(step) ? stale : NEVER);
+    // An interrupted migration may have written the reset of a signal step, which the later steps do not share.
+    const own = isSignalStep(step) && links.since(name) <= stale ? NEVER : links.since(name);
+    const restarted = Math.max(own, before('restarted'), isCleanupStep(step) ? stale : NEVER);
     const since = Math.max(restarted, (end?.run ?? ranIn) < stale ? stale : NEVER);
     const staysFailed = toleratedIn > NEVER && toleratedIn >= Math.max(since, ranIn);
     const runsAgain = !staysFailed && (end?.state === 'failed' || (undoneIn > NEVER && undoneIn >= ranIn));

@@ -13,6 +13,7 @@ import { releaseHolds, ThrottleReader } from '@reeve/task-store';
 import { Layout, NOTICE_QUEUE } from '@reeve/tasks';
 import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
+import { createOrderHandlers } from './orders/handlers.ts';
 import { OUTBOX_HANDLERS, OUTBOX_SETTINGS } from './outbox/outbox-story.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
@@ -249,6 +250,7 @@ export class Cluster {
       const handlers = {
         ...createLoopHandlers(this.#recorder),
         ...(this.#setup.relays > 0 && OUTBOX_HANDLERS),
+        ...createOrderHandlers({ recorder: this.#recorder, isNew: (node.release ?? 1) > 1 }),
         caller: createCallerHandler(this.#recorder),
         ...this.handlers.bind(process),
         ...this.#generated.bind(process, this.#setup),

@@ -109,6 +109,7 @@ async function shrinkToFile(
 
 async function main(options: Options): Promise<number> {
   const total = { runs: 0, failed: 0, tasks: 0, virtualMs: 0 };
+  const tally = new Map<string, number>();
   const unreached = new Set(ALL_PAIRS);
   for (const job of listJobs(options)) {
     // The seed comes first, so that a run that hangs can be repeated.
@@ -117,6 +118,7 @@ async function main(options: Options): Promise<number> {
     const violations = result.violations.filter(({ rule }) => options.rule?.includes(rule) ?? true);
     printResult(job, { ...result, violations }, options);
     for (const pair of result.pairs) unreached.delete(pair);
+    for (const [name, count] of Object.entries(result.tally)) tally.set(name, (tally.get(name) ?? 0) + count);
     total.runs += 1;
     total.tasks += result.tasks;
     total.virtualMs += result.virtualMs;
@@ -128,6 +130,13 @@ async function main(options: Options): Promise<number> {
   const { user, system } = process.cpuUsage();
   const cost = `${Math.round(total.virtualMs / 1_000)} virtual s in ${((user + system) / 1e6).toFixed(1)} CPU s`;
   if (!options.json) print(`${total.failed} of ${total.runs} runs failed; ${total.tasks} tasks, ${cost}`);
+  if (!options.json && tally.size > 0)
+    print(
+      `Orders: ${[...tally]
+        .map(([name, n]) => `${name} ${n}`)
+        .sort()
+        .join(', ')}`,
+    );
   const reached = `${ALL_PAIRS.length - unreached.size} of ${ALL_PAIRS.length} pairs of features reached`;
   if (!options.json && unreached.size < ALL_PAIRS.length) print(reached);
   const isIncomplete = options['all-pairs'] === true && unreached.size > 0;

@@ -1,12 +1,14 @@
 import { STORE_FAULTS } from './blobs/simulated-store.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, type FaultName, LINK_FAULTS } from './faults.ts';
+import { ORDER_INSTRUCTIONS } from './orders/order.ts';
+import { ORDER_ACTIONS } from './orders/order-story.ts';
 import { DEFAULT_SETUP, type Setup } from './setup.ts';
 import { SimulationError } from './simulation-error.ts';
 import { OPERATOR_ACTIONS, type OperatorActionName } from './swarm/operator.ts';
-import { formatProgram, type Program, parseProgram } from './swarm/program.ts';
+import { formatProgram, INSTRUCTIONS, parseProgram, type Tree } from './swarm/program.ts';
 import { STORIES, type StoryName } from './workloads/stories.ts';
 
-export type ActionName = StoryName | OperatorActionName | FaultName | keyof typeof STORE_FAULTS;
+export type ActionName = StoryName | OperatorActionName | FaultName | 'order' | keyof typeof STORE_FAULTS;
 
 export interface Step {
   /** Counted from the moment at which the cluster is ready. */
@@ -15,8 +17,8 @@ export interface Step {
   readonly target: string;
   readonly action: ActionName;
   readonly params: Readonly<Record<string, number>>;
-  /** What the handler of a `submit` step does. */
-  readonly program?: Program;
+  /** What the handler of a `submit` or `order` step does. */
+  readonly program?: readonly Tree[];
 }
 
 /** A complete description of a run: the same plan always produces the same history. */
@@ -28,6 +30,7 @@ export interface Plan {
 export const ACTIONS = {
   ...STORIES,
   ...OPERATOR_ACTIONS,
+  ...ORDER_ACTIONS,
   ...LINK_FAULTS,
   ...EXIT_FAULTS,
   ...COORDINATOR_FAULTS,
@@ -46,7 +49,8 @@ export function nodeNames(setup: Setup, kind: 'masters' | 'workers' | 'clients' 
 export function targetsFor(setup: Setup, action: ActionName): readonly string[] {
   if (isKeyOf(COORDINATOR_FAULTS, action)) return ['coordinator'];
   if (isKeyOf(STORE_FAULTS, action)) return ['store'];
-  if (isKeyOf(STORIES, action) || isKeyOf(OPERATOR_ACTIONS, action)) return nodeNames(setup, 'clients');
+  if (isKeyOf(STORIES, action) || isKeyOf(OPERATOR_ACTIONS, action) || action === 'order')
+    return nodeNames(setup, 'clients');
   if (action === 'upgrade') return nodeNames(setup, 'workers');
   if (action === 'leave') return nodeNames(setup, 'workers').slice(1);
   const servers = [
@@ -87,7 +91,9 @@ export function parsePlan(text: string): Plan {
     else if (/^\d/.test(first))
       steps.push({
         ...parseStep([first, ...rest], setup, fail),
-        ...(program && { program: parseProgram(program, fail) }),
+        ...(program && {
+          program: parseProgram(program, rest[1] === 'order' ? ORDER_INSTRUCTIONS : INSTRUCTIONS, fail),
+        }),
       });
     else fail(`unknown setting "${first.slice(0, 200)}". Use one of: ${Object.keys(setup).join(', ')}.`);
   }

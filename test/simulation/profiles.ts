@@ -1,5 +1,6 @@
 import { SeededRandom } from '@reeve/simulator';
 import { STORE_FAULTS } from './blobs/simulated-store.ts';
+import { drawOrder } from './orders/generate.ts';
 import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step, targetsFor } from './plan.ts';
 import { DEFAULT_SETUP, type Setup } from './setup.ts';
 import { generatePatternPlan, generateSwarmPlan } from './swarm/generate.ts';
@@ -278,6 +279,20 @@ const OUTBOX_PROFILE: Profile = {
   ],
 };
 
+const ORDERS = 3;
+
+/** The faults of the profile `ledger`. A seed takes each stream or leaves it. */
+const ORDER_FAULTS: readonly Stream[] = [
+  { everyMs: 250, untilMs: 700, weights: { 'kill-after': 3, ...EXITS }, on: /^w/, choices: { downMs: [10] } },
+  {
+    everyMs: 100,
+    untilMs: 700,
+    weights: { 'lose-reply': 4, cut: 1, reset: 1, slow: 1 },
+    choices: { ms: [1, 30, 200] },
+  },
+  { everyMs: 700, untilMs: 700, weights: { stop: 2, 'kill-after': 1 }, on: /^primary/, choices: { downMs: [10] } },
+];
+
 /** These generate their tasks. `swarm` uses patterns for two of three seeds, and a theme for half of the others. */
 const SWARM_PROFILES = { swarm: undefined, ...THEMES };
 
@@ -287,6 +302,7 @@ export const PROFILES = {
   patterns: undefined,
   blobs: undefined,
   pinned: undefined,
+  ledger: undefined,
   outbox: OUTBOX_PROFILE,
 };
 
@@ -319,6 +335,7 @@ const BLOB_PROFILES: Readonly<Record<number, ProfileName>> = { 0: 'retention', 2
 export function generatePlan(seed: number, name: ProfileName): Plan {
   if (name === 'blobs') return withBlobStore(generatePlan(seed, BLOB_PROFILES[seed % 8] ?? 'swarm'));
   if (name === 'pinned') return withPinnedHandlers(generatePlan(seed, 'swarm'));
+  if (name === 'ledger') return generateOrderPlan(seed);
   if (name === 'patterns') return generatePatternPlan(seed);
   if (isSwarmProfile(name)) return generateSwarmPlan(seed, SWARM_PROFILES[name]);
   const profile: Profile = PROFILES[name];
@@ -337,6 +354,27 @@ export function generatePlan(seed: number, name: ProfileName): Plan {
     ...generateSteps(stream, { setup, random, untilMs: profile.durationMs }),
   ]);
   return { setup, steps: steps.sort((a, b) => a.atMs - b.atMs) };
+}
+
+function generateOrderPlan(seed: number): Plan {
+  const random = new SeededRandom(seed, 'plan');
+  const setup = { ...DEFAULT_SETUP, seed, workers: random.pick([1, 1, 2]), clockSkewMs: random.pick([0, 0, 0, 5_000]) };
+  const draw = (stream: Stream) => [...generateSteps(stream, { setup, random, untilMs: 0 })];
+  const drawOne = (action: ActionName, atMs: number) =>
+    draw({ everyMs: 1e9, fromMs: atMs, untilMs: atMs + 1, isPrompt: true, weights: { [action]: 1 } })[0] as Step;
+  const orders = Array.from({ length: ORDERS }, (_, task) => {
+    const step = drawOne('order', random.integer(0, 200));
+    return { ...step, params: { ...step.params, task }, program: drawOrder(seed, task) };
+  });
+  const upgrades = targetsFor(setup, 'upgrade').map((target) => ({
+    ...drawOne('upgrade', random.integer(50, 600)),
+    target,
+  }));
+  const faults = [
+    ...ORDER_FAULTS.filter(() => random.happens(0.4)).flatMap(draw),
+    ...(random.happens(0.6) ? upgrades : []),
+  ];
+  return { setup, steps: [...orders, ...faults].sort((a, b) => a.atMs - b.atMs) };
 }
 
 function withPinnedHandlers({ setup, steps }: Plan): Plan {

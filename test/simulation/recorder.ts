@@ -10,6 +10,8 @@ import type { PinRecords } from './checkers/pins.ts';
 import { AUDIT_PAGES, toSignalPage } from './checkers/signal-audit.ts';
 import type { StepTry } from './checkers/step-limits.ts';
 import type { ApprovalRun, Change, History, Moment, Violation } from './history.ts';
+import type { Order } from './orders/order.ts';
+import { Provider } from './orders/provider.ts';
 import { SimulatedTable } from './outbox/simulated-table.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
@@ -45,6 +47,9 @@ export class Recorder {
   readonly conversations: Conversation[] = [];
   readonly stepTries: StepTry[] = [];
   readonly outbox = new SimulatedTable();
+  /** By the id of their outermost task. */
+  readonly orders = new Map<TaskId, Order>();
+  readonly provider = new Provider(this);
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));
   readonly ledger = new Ledger((violation) => this.report(violation));

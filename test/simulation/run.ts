@@ -24,6 +24,9 @@ import { checkTurns } from './checkers/turns.ts';
 import { Cluster, type Node } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.ts';
 import { type Call, type Commit, isHanging, type Violation } from './history.ts';
+import { checkLedger } from './orders/check-ledger.ts';
+import type { OrderInstruction } from './orders/order.ts';
+import { noteOutcomes, ORDER_ACTIONS } from './orders/order-story.ts';
 import { checkOutbox } from './outbox/check-outbox.ts';
 import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
 import { Recorder } from './recorder.ts';
@@ -32,6 +35,7 @@ import { listConnectTimes } from './runtime/socket.ts';
 import { forceWholeReads } from './runtime/whole-reads.ts';
 import type { Setup } from './setup.ts';
 import { OPERATOR_ACTIONS, Operator } from './swarm/operator.ts';
+import type { Program } from './swarm/program.ts';
 import type { Client } from './workloads/client.ts';
 import { TOOLS_WORKER } from './workloads/releases.ts';
 import { STORIES } from './workloads/stories.ts';
@@ -59,6 +63,8 @@ export interface RunResult {
   readonly virtualMs: number;
   /** The pairs of features that acted on one generated task. */
   readonly pairs: readonly string[];
+  /** How often orders were charged, retried, refused and so on. */
+  readonly tally: Readonly<Record<string, number>>;
 }
 
 /** Runs a plan in virtual time and checks its history. Runs must not overlap. */
@@ -98,6 +104,8 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   for (const violation of checkOutbox(recorder.outbox, history.commits)) recorder.report(violation);
+  noteOutcomes(recorder);
+  for (const violation of checkLedger(recorder.provider.ledger)) recorder.report(violation);
   for (const violation of checkNotices(history.commits)) recorder.report(violation);
   for (const violation of checkStops(history.commits, run.findCleanStops(plan.steps))) recorder.report(violation);
   for (const violation of checkProbes(ledger.tasks, history)) recorder.report(violation);
@@ -124,6 +132,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
     tasks: ledger.tasks.size,
     virtualMs: world.timeline.nowMs,
     pairs: listPairs(evidence),
+    tally: recorder.provider.tally,
   };
 }
 
@@ -198,6 +207,7 @@ class Run {
     const isProgressing = () =>
       recorder.observations.passes.some((pass) => isRecent(pass.executions.at(-1) ?? pass)) ||
       recorder.stepTries.some(isRecent) ||
+      recorder.provider.ledger.some(({ at }) => isRecent({ start: at })) ||
       history.calls.some((call) => call.method === 'retry' && call.error === undefined && isRecent(call));
     for (let round = 1; result === 'timeout' && round < RECOVERY_ROUNDS_MAX && isProgressing(); round += 1)
       result = await runUntil(world, isIdle, RECOVERY_MS);
@@ -265,8 +275,12 @@ class Run {
     this.recorder.trace('plan', formatStep(step));
     if (isKeyOf(STORIES, action)) return this.#beginStory(step, (client) => STORIES[action].run(client, params));
     if (isKeyOf(OPERATOR_ACTIONS, action)) {
-      const context = { operator: this.#operator, program: step.program ?? [] };
+      const context = { operator: this.#operator, program: (step.program ?? []) as Program };
       return this.#beginStory(step, (client) => OPERATOR_ACTIONS[action].run({ ...context, client }, params));
+    }
+    if (action === 'order') {
+      const program = (step.program ?? []) as readonly OrderInstruction[];
+      return this.#beginStory(step, (client) => ORDER_ACTIONS.order.run({ client, program }, params));
     }
     this.#openSteps.delete(step);
     if (isKeyOf(COORDINATOR_FAULTS, action)) COORDINATOR_FAULTS[action].run(cluster, params);

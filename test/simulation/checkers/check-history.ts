@@ -15,11 +15,17 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
   const calls = groupBy(history.calls, ({ taskId }) => taskId);
   // `checkLoops`, `checkConversations` and `checkOutbox` check the tasks of their own stories.
   const isLoop = (task: Task) => ['loop', 'inbox', 'relayed', 'relayed-inbox'].includes(readHandler(task) ?? '');
+  // `checkLedger` judges orders.
+  const isOrder = (task: Task | undefined) => task?.spec.tags?.order !== undefined;
   // `checkSwarm` checks the generated tasks, and `checkPins` those of releases.
   const tasks = new Map(
     [...ledger.tasks].filter(
       ([, task]) =>
-        readJob(task) === undefined && task.spec.queue !== NOTICE_QUEUE && !isReleaseTask(task) && !isLoop(task),
+        readJob(task) === undefined &&
+        task.spec.queue !== NOTICE_QUEUE &&
+        !isReleaseTask(task) &&
+        !isLoop(task) &&
+        !isOrder(task),
     ),
   );
   for (const task of tasks.values()) {
@@ -28,6 +34,7 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
       yield* checkAttempts(task, attempts.get(task.id) ?? []);
   }
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {
+    if (isOrder(ledger.tasks.get(taskId))) continue;
     yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
   }
   // `checkApprovals` checks the workflows that wait for approvals.

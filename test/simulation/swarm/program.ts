@@ -81,40 +81,47 @@ export type Op = keyof typeof INSTRUCTIONS;
 
 export type ArgName = { [Name in Op]: keyof (typeof INSTRUCTIONS)[Name] }[Op];
 
-export interface Instruction {
-  readonly op: Op;
-  readonly args: Args<ArgName>;
-  readonly body: Program;
+/** An instruction of any language. */
+export interface Tree<Name extends string = string, Arg extends string = string> {
+  readonly op: Name;
+  readonly args: Args<Arg>;
+  readonly body: readonly Tree<Name, Arg>[];
 }
+
+export type Instruction = Tree<Op, ArgName>;
 
 export type Program = readonly Instruction[];
 
-export function formatProgram(program: Program): string {
-  const format = ({ op, args, body }: Instruction) =>
+export function formatProgram(program: readonly Tree[]): string {
+  const format = ({ op, args, body }: Tree) =>
     `(${[op, ...Object.entries(args).map(([name, value]) => `${name}=${value}`), formatProgram(body)].join(' ').trim()})`;
   return program.map(format).join(' ');
 }
 
-export function parseProgram(text: string, fail: (problem: string) => never): Program {
+export function parseProgram(
+  text: string,
+  language: Readonly<Record<string, object>>,
+  fail: (problem: string) => never,
+): readonly Tree[] {
   const tokens = text.match(/[()]|[^\s()]+/g) ?? [];
-  const parseList = (): Program => {
-    const list: Instruction[] = [];
+  const parseList = (): readonly Tree[] => {
+    const list: Tree[] = [];
     while (tokens[0] === '(') {
       const [, op = ''] = tokens.splice(0, 2);
-      if (!Object.hasOwn(INSTRUCTIONS, op))
-        fail(`unknown instruction "${op.slice(0, 200)}". Use one of: ${Object.keys(INSTRUCTIONS).join(', ')}.`);
-      list.push({ op: op as Op, args: parseArgs(op as Op), body: parseList() });
+      if (!Object.hasOwn(language, op))
+        fail(`unknown instruction "${op.slice(0, 200)}". Use one of: ${Object.keys(language).join(', ')}.`);
+      list.push({ op, args: parseArgs(op), body: parseList() });
       if (tokens.shift() !== ')') fail(`expected ")" to end "${op}", as in (step ms=20).`);
     }
     return list;
   };
-  const parseArgs = (op: Op) => {
+  const parseArgs = (op: string) => {
     const args: Record<string, number> = {};
     while (/^[^()]/.test(tokens[0] ?? '')) {
       const word = tokens.shift() ?? '';
       const [, name = '', value] = /^(\w+)=(\d{1,15})$/.exec(word) ?? [];
-      if (!Object.hasOwn(INSTRUCTIONS[op], name)) {
-        const known = Object.keys(INSTRUCTIONS[op]).join(', ') || 'none';
+      if (!Object.hasOwn(language[op] ?? {}, name)) {
+        const known = Object.keys(language[op] ?? {}).join(', ') || 'none';
         fail(`invalid argument "${word.slice(0, 200)}" of ${op}. Write name=20; the names are: ${known}.`);
       }
       args[name] = Number(value);
@@ -126,7 +133,7 @@ export function parseProgram(text: string, fail: (problem: string) => never): Pr
 }
 
 /** The programs that are simpler by one instruction or one argument, the largest cuts first. */
-export function* listSimplerPrograms(program: Program): Generator<Program> {
+export function* listSimplerPrograms(program: readonly Tree[]): Generator<readonly Tree[]> {
   for (const i of program.keys()) yield program.toSpliced(i, 1);
   for (const [i, instruction] of program.entries()) {
     const { op, args, body } = instruction;

@@ -5,7 +5,7 @@ import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step, targetsFor } f
 import { SimulationError } from '../simulation-error.ts';
 import { choose } from './draw-patterns.ts';
 import { dropConflicts } from './options.ts';
-import { type Instruction, type Op, type Program, parseProgram } from './program.ts';
+import { INSTRUCTIONS, type Op, parseProgram, type Tree } from './program.ts';
 
 /** A submit, followed by the actions on its task. */
 type TaskSteps = readonly [submit: Step, ...actions: Step[]];
@@ -71,7 +71,7 @@ function addSibling(steps: TaskSteps, random: SeededRandom): TaskSteps {
 }
 
 function addOwnIds([submit, ...actions]: TaskSteps): TaskSteps {
-  const withIds = (program: Program): Program =>
+  const withIds = (program: readonly Tree[]): readonly Tree[] =>
     program.map(({ op, args, body }) => ({
       op,
       args: op === 'child' ? { ...args, ownId: 1 } : args,
@@ -128,7 +128,7 @@ function addParent(steps: TaskSteps): TaskSteps {
   const [submit, ...actions] = steps;
   const { task: _task, count, gapMs: _gapMs, ...args } = submit.params;
   if (count !== 1 || !actions.some(({ action }) => action === 'cancel-task' || action === 'retry-task')) return steps;
-  const child: Instruction = { op: 'child', args: dropConflicts(args, 'd'), body: submit.program ?? [] };
+  const child: Tree = { op: 'child', args: dropConflicts(args, 'd'), body: submit.program ?? [] };
   return [withProgram(follow(submit, 'submit', { afterMs: 0, durable: 1 }), [child]), ...actions];
 }
 
@@ -182,15 +182,15 @@ function isSingleDurable({ params }: Step): boolean {
   return params.durable === 1 && params.count === 1 && !params.shards && !params.eachHost;
 }
 
-function uses(program: Program | undefined, wanted: Op): boolean {
+function uses(program: readonly Tree[] | undefined, wanted: Op): boolean {
   return program?.some(({ op, body }) => op === wanted || uses(body, wanted)) === true;
 }
 
-function withProgram(step: Step, program: Program): Step {
+function withProgram(step: Step, program: readonly Tree[]): Step {
   return program.length === 0 ? step : { ...step, program };
 }
 
-function mapArgs(program: Program | undefined, map: (name: string, value: number) => number): Program {
+function mapArgs(program: readonly Tree[] | undefined, map: (name: string, value: number) => number): readonly Tree[] {
   return (program ?? []).map(({ op, args, body }) => ({
     op,
     args: Object.fromEntries(Object.entries(args).map(([name, value]) => [name, map(name, value)])),
@@ -198,8 +198,8 @@ function mapArgs(program: Program | undefined, map: (name: string, value: number
   }));
 }
 
-function drawProgram(random: SeededRandom, text: string): Program {
-  return parseProgram(choose(random, text), (problem) => {
+function drawProgram(random: SeededRandom, text: string): readonly Tree[] {
+  return parseProgram(choose(random, text), INSTRUCTIONS, (problem) => {
     throw new SimulationError('plan_invalid', problem);
   });
 }

@@ -59,16 +59,14 @@ export interface Call {
   readonly repeatsCaught?: boolean;
   /** The step from which a workflow is retried. */
   readonly fromStep?: string | undefined;
-  /** The clean-up steps of the task itself that its retry has reported. Undefined if the retry was asked to pass them. */
-  readonly cleanUps?: readonly string[];
-  /** The steps that the retry of a workflow has reported as not undone. Undefined if it was asked to pass them. */
-  readonly notUndone?: readonly string[];
+  /** Whether a retry retains the work in place behind the calls that it reopens. */
+  readonly keeps?: boolean;
+  /** Whether a retry has `force`. */
+  readonly givesUpUndos?: boolean;
+  /** The reason of `retry_refused`. */
+  refusal?: string;
   /** The author that a retry has stored with its run. */
   readonly by?: string;
-  /** The waits whose signals its retry has reported as kept. */
-  readonly keptSignals?: readonly string[];
-  /** The signal steps of a workflow that its retry has reported as waiting again. */
-  readonly awaitedAgain?: readonly string[];
   /** The signal step that the call has answered. */
   readonly wait?: string;
   /** Whether the handler of the task's parent made the call. */
@@ -103,8 +101,6 @@ export interface ApprovalRun {
   /** The number of its signal steps. */
   readonly needed: number;
   readonly approvals: Approval[];
-  /** Whether the retry that began the run has named its signal step. */
-  readonly isAwaitedAgain?: boolean;
   received?: readonly unknown[];
 }
 

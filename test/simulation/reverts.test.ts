@@ -15,7 +15,12 @@ afterAll(() => rmSync(directory, { recursive: true }));
 function selectRuns(revert: Revert): (string | number)[] {
   if ('plan' in revert)
     return ['--plan', fileURLToPath(new URL(`plans/${revert.plan}`, import.meta.url)), '--runs', SEEDS_MAX.plan];
-  return ['--profile', revert.profile, '--runs', isSwarmProfile(revert.profile) ? SEEDS_MAX.swarm : SEEDS_MAX.story];
+  return [
+    '--profile',
+    revert.profile,
+    '--runs',
+    isSwarmProfile(revert.profile) || revert.profile === 'ledger' ? SEEDS_MAX.generated : SEEDS_MAX.story,
+  ];
 }
 
 describe('the simulator finds the reverted fix', () => {

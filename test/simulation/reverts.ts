@@ -15,7 +15,7 @@ export type Revert = {
 );
 
 /** A generated plan is small, so it gets more seeds than a story in the same time. */
-export const SEEDS_MAX = { story: 40, swarm: 300, plan: 10 };
+export const SEEDS_MAX = { story: 40, generated: 300, plan: 10 };
 
 const remove = (find: string): Patch => ({ find, replace: '' });
 
@@ -35,8 +35,59 @@ const READS_BY_COUNT: readonly Patch[] = [
   { find: 'return this.#bytes < WINDOW_BYTES && this.#requests < REQUESTS_MAX;', replace: 'return true;' },
 ];
 
+const SKIP_RECORDED_STEPS = remove("if (kind === 'step') this.#calls.add(name);");
+
+const IGNORE_REPEAT_CAUGHT: Patch = { find: 'repeatCaught === true ? 0 : Math.max', replace: 'false ? 0 : Math.max' };
+
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'retry-never-refused': {
+    bug: 'a retry discards a refund that is in place, and ships',
+    patches: [{ find: 'const own = blocking.length === 0 ?', replace: 'const own = true ?' }],
+    rules: ['shipped-unpaid', 'charged-twice'],
+    profile: 'ledger',
+  },
+  'failed-step-not-undone': {
+    bug: 'a handler pays by other means while a charge that has failed is still in place',
+    patches: [{ find: 'if (entry.undoable !== true) return undefined;', replace: 'return undefined;' }],
+    rules: ['charged-twice'],
+    profile: 'ledger',
+  },
+  'failed-task-not-undone': {
+    bug: 'a workflow does the same',
+    patches: [{ find: 'const undo = await this.#undos.runEarly(name, item);', replace: 'const undo = undefined;' }],
+    rules: ['charged-twice'],
+    profile: 'ledger',
+  },
+  'replay-skips-work': {
+    bug: 'a renamed step charges again, and fixed code skips a refund',
+    patches: [SKIP_RECORDED_STEPS],
+    rules: ['charged-twice', 'shipped-unpaid'],
+    profile: 'ledger',
+  },
+  'undone-step-keeps-key': {
+    bug: 'the provider takes the charge after a refund for a repetition',
+    patches: [{ find: 'const again = isUndone(call) || (follows', replace: 'const again = (follows' }],
+    rules: ['shipped-unpaid'],
+    profile: 'ledger',
+  },
+  'open-undo-gets-new-key': {
+    bug: 'a retry repeats a refund that has lost its reply, with another key',
+    patches: [
+      {
+        find: "({ ...undo, state: 'pending' }) as const",
+        replace: "({ ...undo, state: 'pending', generation: retryRun + 100 })",
+      },
+    ],
+    rules: ['refunded-twice'],
+    profile: 'ledger',
+  },
+  'commit-ignored': {
+    bug: 'a later failure refunds a payment that was committed',
+    patches: [{ find: "<= committed ? 'committed' : 'due'", replace: "<= committed ? 'due' : 'due'" }],
+    rules: ['refunded-after-commit'],
+    profile: 'ledger',
+  },
   'run-at-slips': {
     bug: 'a task starts later than its runAt, by the time that its submit took',
     patches: [{ find: '(isAbsolute ? submittedAt : from)', replace: 'from' }],
@@ -89,7 +140,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'old-code-takes-new-branch': {
     bug: 'a task that has taken the new branch of a change also runs the old one on a worker that is not replaced yet',
-    patches: [{ find: 'missing.length === 0 ? inner', replace: 'true ? inner' }],
+    patches: [{ find: '(after <= last ? this.#changes : this.#optional).add(', replace: 'void (' }],
     rules: ['change-mixed'],
     plan: 'mixed-code.plan',
   },
@@ -158,7 +209,9 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'undo-not-run': {
     bug: 'a task ends without undoing its steps',
-    patches: [{ find: 'if (listStepsToUndo(entries).length === 0) return', replace: 'return' }],
+    patches: [
+      { find: 'if (listEntriesToUndo(entries).length === 0 && !entries.some(isFailedUndo)) return', replace: 'return' },
+    ],
     rules: ['undo-missed'],
     plan: 'compensation.plan',
   },
@@ -170,44 +223,14 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'undone-result-kept': {
     bug: 'a manual retry builds on a step that was undone',
-    patches: [{ find: 'if (undone.has(name)) return', replace: 'if (false) return' }],
+    patches: [{ find: 'isFailure(call) || isUndone(call)) return again;', replace: 'isFailure(call)) return again;' }],
     rules: ['undone-result'],
     plan: 'compensation.plan',
   },
   'clean-up-passed': {
     bug: 'an automatic retry goes on without the steps of a catch block',
-    patches: [{ find: 'if (leftBehind.length === 0)', replace: 'if (true)' }],
-    rules: ['clean-up-passed'],
-    plan: 'compensation.plan',
-  },
-  'clean-up-of-branch-unnamed': {
-    bug: 'a manual retry passes a clean-up silently if another branch has started a step during it',
-    patches: [{ find: 'return inBranches.has(call);', replace: 'return false;' }],
-    rules: ['clean-up-unnamed'],
-    plan: 'retry-names-clean-up.plan',
-  },
-  'detached-clean-up-revived': {
-    bug: 'a repeated clean-up retries its detached child',
-    patches: [remove(' || spec?.attached !== true')],
-    rules: ['child-revived'],
-    plan: 'failed-clean-up-child.plan',
-  },
-  'timeout-kept': {
-    bug: 'a retry after an undo replays the timeout of a signal wait',
-    patches: [{ find: 'hasUndo && isSignalTimeout(entry)', replace: 'false' }],
-    rules: ['timeout-kept'],
-    plan: 'retry-of-waits.plan',
-  },
-  'signal-unnamed': {
-    bug: 'a retry silently keeps a signal that followed an undone step',
-    patches: [{ find: 'order <= since || undone.has(name)', replace: 'true' }],
-    rules: ['signal-unnamed'],
-    plan: 'retry-of-waits.plan',
-  },
-  'clean-up-only-once': {
-    bug: 'a manual retry skips the clean-up that an earlier run has recorded',
-    patches: [{ find: 'if (!this.#named.has(order) || !this.#isReacting)', replace: 'if (true)' }],
-    rules: ['clean-up-skipped'],
+    patches: [SKIP_RECORDED_STEPS],
+    rules: ['work-skipped'],
     plan: 'compensation.plan',
   },
   'payload-parsed-again': {
@@ -258,7 +281,11 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'second-answer-accepted': {
     bug: 'a wait accepts a second answer before its worker has recorded the first',
     patches: [
-      remove(' || answered.has(hashEntryName(entry.name))'),
+      { find: 'isOver || answered.has(hashEntryName(entry.name))) return', replace: 'isOver) return' },
+      {
+        find: "entry.state !== 'pending' || answered.has(hashEntryName(entry.name))",
+        replace: "entry.state !== 'pending'",
+      },
       {
         find: 'toAnswerName(hashEntryName(znode.entry.name), signal.name)',
         replace: "toAnswerName(hashEntryName(znode.entry.name), signal.name) + '~' + Math.floor(Math.random() * 1e9)",
@@ -269,7 +296,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'loser-consumes-signal': {
     bug: 'a wait that has lost a race consumes the next signal',
-    patches: [remove('watchRaces(findRaceListener);')],
+    patches: [{ find: 'request.keepOpen === true ? undefined : promise;', replace: 'undefined;' }],
     plan: 'answers.plan',
     rules: ['lost-race'],
   },
@@ -475,12 +502,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'restarts',
     rules: ['workflow'],
   },
-  'nested-wait-repeated': {
-    bug: 'the retry of a workflow repeats the wait of a nested workflow, and the succeeded steps after it',
-    patches: [{ find: "if (kind === 'plain' ||", replace: "if (kind !== 'durable' ||" }],
-    plan: 'nested-wait.plan',
-    rules: ['workflow'],
-  },
   'retry-overtakes-force': {
     bug: 'a retry right after a forced cancellation leaves the old steps running beside the new ones',
     patches: [{ find: 'hasChildren ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
@@ -508,18 +529,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'child-after-timeout.plan',
     rules: ['child-repeated'],
   },
-  'undone-child-renamed': {
-    bug: 'a repeated clean-up records its undone child under a second name',
-    patches: [remove('!hasEntry &&')],
-    plan: 'undone-child-in-clean-up.plan',
-    rules: ['undo-missed'],
-  },
-  'sleep-until-kept': {
-    bug: 'a retry keeps the time of a sleepUntil() that has lost to the failed step, so the sleep wins at once',
-    patches: [{ find: 'timeoutSleeps.begin(name,', replace: 'if (!isFixed) timeoutSleeps.begin(name,' }],
-    plan: 'retry-with-sleep-until.plan',
-    rules: ['wait-early'],
-  },
   'workflow-handed-back': {
     bug: 'a draining worker hands back a running workflow, which is then cancelled like a task that never started',
     patches: [
@@ -534,19 +543,19 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'undone-step-kept': {
     bug: 'the retry of a workflow keeps the result of a step that has been undone',
-    patches: [{ find: 'sinceRun: Math.min(undoneIn + 1,', replace: 'sinceRun: Math.min(Number.NEGATIVE_INFINITY,' }],
+    patches: [{ find: 'return readSubmitRun(undo) + 1;', replace: 'return this.since(key);' }],
     profile: 'graphs',
     rules: ['workflow'],
   },
   'skipped-undo-forgotten': {
     bug: 'a retry starts a nested workflow over whose undo steps a forced cancellation has skipped',
-    patches: [{ find: '(await readOpenUndos(target, task, options)).length > 0', replace: 'false' }],
+    patches: [{ find: 'const notUndone = force ? []', replace: 'const notUndone = true ? []' }],
     rules: ['workflow'],
     plan: 'retry-past-open-undo.plan',
   },
   'approval-kept-after-undo': {
     bug: 'the retry of a workflow keeps the signal that approved the result of an undone step',
-    patches: [{ find: '? this.#readRedone(name) : ANY_RUN', replace: '? ANY_RUN : ANY_RUN' }],
+    patches: [{ find: "discarded.has(name) && (kind === 'sleep' || kind === 'signal')", replace: 'false' }],
     plan: 'approval-after-undo.plan',
     rules: ['workflow'],
   },
@@ -564,7 +573,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'allowed-failure-repeated': {
     bug: 'the retry of a workflow repeats a step whose failure was allowed, and every step after it',
-    patches: [{ find: 'const settled = isAccepted ? [name] : [];', replace: 'const settled = [];' }],
+    patches: [{ find: '...(staysFailed ?', replace: '...(false ?' }],
     plan: 'allowed-failure-kept.plan',
     rules: ['workflow'],
   },
@@ -607,12 +616,12 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     bug: 'a replay pays again for a step that is recorded',
     patches: [
       {
-        find: "const step = first.state === 'pending' ?",
-        replace: `if (first.state === 'succeeded' && request.options?.keys) {
+        find: 'const isNew = recorded?.after === undefined;',
+        replace: `if (recorded?.state === 'succeeded' && request.options?.keys) {
           const limits = { step: name, keys: request.options.keys, cost: {} };
           (await replay.admission.acquire(limits, replay.over.signal))?.release();
         }
-        const step = first.state === 'pending' ?`,
+        const isNew = recorded?.after === undefined;`,
       },
     ],
     profile: 'steps',
@@ -649,41 +658,21 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'lost-sleep-wins-retry': {
     bug: 'a repeated step loses its race to the timer of the last run',
-    patches: [remove(' || restartedSleeps.has(entry)')],
+    patches: [{ find: 'return wasOpen && (', replace: 'return false && (' }],
     plan: 'retry-of-lost-sleep.plan',
     rules: ['wait-early'],
   },
-  'replaced-loser-retried': {
-    bug: 'a retry runs a child again that had lost to a sleep and was replaced',
-    patches: [remove(', { taskIds: lostChildren }')],
-    plan: 'retry-of-replaced-loser.plan',
-    rules: ['both-branches'],
-  },
   'caught-step-not-repeated': {
     bug: 'no retry repeats a caught step without repeating the later ones',
-    patches: [{ find: 'loadedRun: stored.record.run', replace: 'loadedRun: run' }],
+    patches: [IGNORE_REPEAT_CAUGHT],
     plan: 'repeat-caught.plan',
     rules: ['step-policy', 'step-error'],
   },
   'caught-child-not-repeated': {
     bug: 'the same for a child',
-    patches: [{ find: 'loadedRun: journal?.record.run ?? run', replace: 'loadedRun: run' }],
+    patches: [IGNORE_REPEAT_CAUGHT],
     plan: 'repeat-caught.plan',
     rules: ['child-not-retried'],
-  },
-  'added-step-counts-as-progress': {
-    bug: 'changed() is true for a task that has passed it, because a step that was added further up has a new outcome',
-    patches: [
-      remove('if (order !== UNNUMBERED && place.order < this.lastDelivered) this.#retracedAt = this.lastDelivered;'),
-    ],
-    plan: 'added-step-before-change.plan',
-    rules: ['change-passed'],
-  },
-  'added-step-before-child-counts-as-progress': {
-    bug: 'the same, if only a child lies between the added step and changed()',
-    patches: [{ find: 'order >= lastDelivered ||', replace: 'true ||' }],
-    plan: 'added-step-before-change.plan',
-    rules: ['change-passed'],
   },
   'step-overtakes-entries': {
     bug: 'a step runs while the end of a step before it still waits in the slow submit of another',

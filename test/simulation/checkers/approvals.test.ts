@@ -15,12 +15,7 @@ test.each([
 ])('an id that was answered with %s, and then with %s, ends the step of the next run: %j', (first, second, rules) => {
   const runs = [
     toRun(0, { '0 0': first, '0 1': 'accepted' }, '0 1'),
-    { ...toRun(1, { '0 0': second, '1 0': 'wait_closed' }, '0 0'), isAwaitedAgain: true },
+    toRun(1, { '0 0': second, '1 0': 'wait_closed' }, '0 0'),
   ];
   expect([...checkApprovals(runs)].map(({ rule }) => rule)).toEqual(rules);
-});
-
-test('a retry has to name the step whose signal it discards', () => {
-  const runs = [toRun(0, { '0 0': 'accepted' }, '0 0'), toRun(1, { '1 0': 'accepted' }, '1 0')];
-  expect([...checkApprovals(runs)].map(({ rule }) => rule)).toEqual(['signal-discarded']);
 });

@@ -5,7 +5,7 @@ const isAccepted = ({ answer }: Approval) => answer === 'accepted' || answer ===
 
 /** Checks which signals the runs of workflows have accepted and received. The id of a signal starts with its run. */
 export function* checkApprovals(runs: readonly ApprovalRun[]): Generator<Violation> {
-  for (const { taskId, run, needed, approvals, received, isAwaitedAgain } of runs) {
+  for (const { taskId, run, needed, approvals, received } of runs) {
     const fail = (rule: string, message: string) => ({ rule, taskId, message: `run ${run}: ${message}` });
     const accepted = approvals.filter(isAccepted);
     for (const { name } of accepted.filter((one) => one.name !== 'approve'))
@@ -16,8 +16,6 @@ export function* checkApprovals(runs: readonly ApprovalRun[]): Generator<Violati
     const earlier = runs.flatMap((other) => (other.taskId === taskId && other.run < run ? other.approvals : []));
     const isNew = ({ id }: Approval) => !earlier.some((one) => one.id === id && isAccepted(one));
     const current = [...new Set(accepted.filter(isNew).map(({ id }) => id))];
-    if (earlier.some(isAccepted) && isAwaitedAgain !== true)
-      yield fail('signal-discarded', 'waits again after an accepted signal, and its retry has not reported that');
     if (own.length >= needed && own.every(({ answer }) => answer !== undefined) && current.length < needed)
       yield fail('signal-refused', `accepted ${current.length} approvals for ${needed} steps`);
     if (received === undefined) continue;

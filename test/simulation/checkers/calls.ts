@@ -4,7 +4,7 @@ import { type Run, readJob, type Task } from './task.ts';
 type Finding = [rule: string, message: string];
 
 const position = (moment: Moment | undefined) => moment?.position ?? Number.POSITIVE_INFINITY;
-const REFUSALS: readonly unknown[] = ['task_not_finished', 'task_not_resumable', 'key_taken'];
+const REFUSALS: readonly unknown[] = ['task_not_finished', 'task_not_resumable', 'key_taken', 'retry_refused'];
 
 const isDuring = (call: Call, moment: Moment) =>
   call.start.position < moment.position && moment.position < position(call.end);
@@ -75,7 +75,7 @@ interface RetryFacts {
 function* checkRetry(call: Call, { runs, begun, rivals }: RetryFacts): Generator<Finding> {
   const expected = call.error === undefined ? 1 : 0;
   // Retention may delete the evidence of a retry whose reply was lost, and a timeout leaves the outcome unknown.
-  const isCertain = [undefined, 'task_not_finished', 'key_taken'].includes(call.error);
+  const isCertain = [undefined, 'task_not_finished', 'key_taken', 'retry_refused'].includes(call.error);
   const others = rivals.filter(({ error }) => !REFUSALS.includes(error)).length;
   if (begun > (isCertain ? expected : 1) + others || begun < expected) {
     yield ['retry', `one retry() that answered ${call.error ?? 'ok'} began ${begun} runs`];

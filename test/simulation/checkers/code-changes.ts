@@ -53,7 +53,7 @@ interface Evidence {
   readonly commits: readonly Commit[];
 }
 
-/** Whether old code may have got to the point, for all that the cluster can know: it had the task when the last outcome occurred. */
+/** Whether old code may have got to the point, for all that the cluster can know: an earlier attempt had the task when the last outcome occurred. */
 function isInDoubt({ taskId, payload, attempt, start }: CheckoutPass, { old, ledger, commits }: Evidence): boolean {
   const findWrite = (matches: (path: string, data: Record<string, unknown>) => boolean) =>
     commits.findLast(
@@ -63,12 +63,12 @@ function isInDoubt({ taskId, payload, attempt, start }: CheckoutPass, { old, led
           ({ path, data }) => path.endsWith(taskId) && data && matches(path, data as Record<string, unknown>),
         ),
     );
-  const wasLoadedByOld = findWrite((path, data) => path.includes('/steps/') && !data.sourceHash) !== undefined;
-  if (payload.before === 'nothing' || !wasLoadedByOld) return wasLoadedByOld;
+  if (payload.before === 'nothing') return attempt > 1;
   if (payload.before !== 'child') {
     const outcome = ledger.journals.listWrites(taskId).find(({ entry }) => entry.name === 'before' && entry.order);
-    return outcome?.entry.sourceHash === undefined;
+    return outcome !== undefined && outcome.commit.position < start.position;
   }
+  if (attempt === 1) return false;
   // The end of a child leaves no record in its parent, so only the end of the last attempt shows that no code has seen it.
   const child = [...ledger.tasks.values()].find(({ spec }) => spec.parent === taskId);
   const finishedAt = child?.runs[0]?.end?.position ?? 0;

@@ -1,6 +1,5 @@
-/* Generated workflows: an approval is asked for again only with a reason, and the retry reports it. The model rejects stale ones. */
+/* Generated workflows: an approval is asked for again only with a reason. The model rejects stale ones. */
 
-import type { Call } from '../history.ts';
 import { type Graph, type GraphNode, listUpstream, toUndoName } from '../workloads/graph-shape.ts';
 import { GraphModel, listItems } from './graph-model.ts';
 import { endOf, findLatest, type Subject, startOf, startsWithin } from './graph-runs.ts';
@@ -13,7 +12,8 @@ export function* checkApprovals(graph: Graph, subject: Subject): Generator<strin
   for (const node of graph.nodes.filter(({ kind }) => kind === 'approval')) {
     const answers = calls.filter(({ wait, error }) => wait === node.name && error === undefined);
     const later = listRuns(graph.nodes.filter(({ after }) => after.includes(node.name)));
-    const undos = listRuns(listUpstream(graph, node), toUndoName);
+    const upstream = listUpstream(graph, node);
+    const reasons = [...listRuns(upstream), ...listRuns(upstream, toUndoName)];
     for (const [at, answer] of answers.entries()) {
       const previous = answers[at - 1];
       if (previous === undefined) continue;
@@ -23,18 +23,9 @@ export function* checkApprovals(graph: Graph, subject: Subject): Generator<strin
       const isBetween = startsWithin(startOf(previous), answer.end?.position ?? startOf(answer));
       // A later step shows that the run has received the earlier answer.
       const isReceived = owner !== undefined && later.some(startsWithin(startOf(previous), endOf(owner)));
-      const retries = calls.filter((call) => call.method === 'retry' && isBetween(call) && call.error === undefined);
-      const isUnknown = ({ method, error }: Call) =>
-        method === 'retry' && error !== undefined && error !== 'task_not_finished';
-      const isSilent =
-        retries.length > 0 && retries.every(({ awaitedAgain }) => awaitedAgain?.includes(node.name) === false);
-      if (isSilent && !calls.filter(isBetween).some(isUnknown))
-        yield `${node.name} waited again after an accepted signal, and no retry has reported that`;
-      const frame = model.findFrame([], startOf(answer));
-      const repeatsBefore = model.listWorlds(frame).map((world) => model.findRepeatsBefore(frame, node, world));
-      if (!isReceived || retries.some(({ isFresh }) => isFresh) || Math.max(...repeatsBefore) > startOf(previous))
-        continue;
-      if (!undos.some(isBetween)) yield `${node.name} waited again, although no step before it was undone`;
+      const since = model.findSince(model.findFrame([], startOf(answer)), node);
+      if (isReceived && since < startOf(previous) && !reasons.some(isBetween))
+        yield `${node.name} waited again, although no step before it was undone or repeated`;
     }
   }
 }

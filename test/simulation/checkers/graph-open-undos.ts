@@ -10,6 +10,7 @@ import {
   hasBegun,
   hasStarted,
   isForcedOrLost,
+  listRetriedRuns,
   type Subject,
   startOf,
   startsWithin,
@@ -19,7 +20,6 @@ import type { Run } from './task.ts';
 /** A step that has an undo step, or one of its items. */
 interface Undoable {
   readonly key: string;
-  readonly step: string;
   readonly node: GraphNode;
   readonly work: readonly Run[];
   readonly undos: readonly Run[];
@@ -29,15 +29,10 @@ interface Undoable {
 
 const hasSucceeded = ({ status }: Run) => status?.outcome === 'succeeded';
 
-/**
- * Whether a failed run may have had its effect although its step has an undo step, so that its failure is never allowed.
- * `maybe` if that depends on the steps or shards inside it, or on an earlier run.
- */
-export function mayNeedUndo({ undo, kind }: GraphNode, run: Run): 'yes' | 'maybe' | 'no' {
-  if (undo === undefined) return 'no';
-  if ((kind !== 'task' && kind !== 'each') || run.isRetry) return 'maybe';
-  const ends = [...(run.status?.history ?? []), run.status?.error];
-  return hasBegun(run) && ends.some((end) => end?.code !== 'handler_failed') ? 'yes' : 'no';
+/** Whether an attempt of the run has ended without its handler's own error, so that its effect is in doubt. */
+export function wasInterrupted(run: Run): boolean {
+  const ends = [...(run.status?.history ?? []), ...(hasSucceeded(run) ? [] : [run.status?.error])];
+  return hasBegun(run) && ends.some((end) => end?.code !== 'handler_failed');
 }
 
 /** Lists them at any depth. @param path the names of the enclosing steps, such as `/b/a` */
@@ -48,7 +43,6 @@ function listUndoables({ nodes }: Graph, path: string, subject: Subject): readon
     return [
       ...(undo === undefined ? [] : kind === 'each' ? ['0', '1'] : ['']).map((item) => ({
         key: `${path}/${name}#${item}`,
-        step: name,
         node,
         work: read(`${path}/${name}#${item}`),
         undos: read(`${path}/${toUndoName(name)}#${item}`),
@@ -61,7 +55,7 @@ function listUndoables({ nodes }: Graph, path: string, subject: Subject): readon
 
 /** Whether the undo of this run was due by a position, and had not succeeded. The success of its workflow calls it off. */
 function isOpen({ node, undos, owners }: Undoable, run: Run, position: number): boolean {
-  if (node.isGuarded && !hasSucceeded(run) && mayNeedUndo(node, run) === 'no') return false;
+  if (node.isGuarded && !hasSucceeded(run) && !run.isRetry && !wasInterrupted(run)) return false;
   const endsWithin = (one: Run) => startOf(run) < endOf(one) && endOf(one) < position;
   const ended = owners.filter((owner) => endsWithin(owner) || owner === findLatest(owners, startOf(run)));
   const isDue = ended.some((owner) => endOf(owner) < position) && !ended.some(hasSucceeded);
@@ -75,12 +69,9 @@ export function hasOpenUndo(
   subject: Subject,
 ): boolean {
   if (inner === undefined) return false;
-  const { root, calls, stepRuns } = subject;
+  const { stepRuns } = subject;
+  const passes = listRetriedRuns(subject, ({ givesUpUndos }) => givesUpUndos === true);
   const outermost = `${path}/${name}`.split('/')[1];
-  const passes = root.runs.filter((run) => {
-    const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
-    return call !== undefined && (call.isFresh === true || call.fromStep === outermost);
-  });
   return listUndoables(inner, `${path}/${name}`, subject).some((undoable) => {
     // A retry resets the count of attempts.
     const mayHaveBegun = undoable.work.filter((one) => hasBegun(one) || one.isRetry);
@@ -93,39 +84,34 @@ export function hasOpenUndo(
 
 /**
  * Whether the condition of an undo step has met a task without a result that may have had its effect. Every run then fails,
- * until `--from` names the step. Only the steps of the outermost workflow have such conditions.
+ * until a retry has `force`. Only the steps of the outermost workflow have such conditions.
  */
 export function isInDoubt(node: GraphNode, position: number, subject: Subject): boolean {
-  const { root, calls, stepRuns } = subject;
+  const { root, stepRuns } = subject;
   const run = node.isGuarded ? findLatest(stepRuns.get(`/${node.name}#`) ?? [], position) : undefined;
-  if (run === undefined || hasSucceeded(run) || mayNeedUndo(node, run) !== 'yes') return false;
-  const restarts = root.runs.filter(startsWithin(startOf(run), position)).map((one) => {
-    const call = calls.findLast((other) => other.method === 'retry' && startOf(other) < startOf(one));
-    return { position: startOf(one), from: call?.isFresh ? node.name : call?.fromStep };
-  });
-  if (restarts.some(({ from }) => from === node.name)) return false;
-  // After `--from` with an earlier step, the undo step leaves this task alone.
-  const until = Math.min(position, ...restarts.flatMap((one) => (one.from === undefined ? [] : one.position)));
+  if (run === undefined || hasSucceeded(run) || run.isRetry || !wasInterrupted(run)) return false;
+  if (listRetriedRuns(subject, ({ givesUpUndos }) => givesUpUndos === true).some(startsWithin(startOf(run), position)))
+    return false;
   return root.runs.some(
-    (one) => endOf(run) < endOf(one) && endOf(one) <= until && hasStarted(one) && !isForcedOrLost(one, subject),
+    (one) => endOf(run) < endOf(one) && endOf(one) <= position && hasStarted(one) && !isForcedOrLost(one, subject),
   );
 }
 
-/** Such work gets a new task only after a retry that has named it, or that was asked to pass it. */
+/** Such work gets a new task only after a retry with `force`. */
 export function* checkOpenUndos(graph: Graph, subject: Subject): Generator<string> {
   const retries = subject.calls.filter(({ method, error }) => method === 'retry' && error === undefined);
   for (const undoable of listUndoables(graph, '', subject)) {
-    const { key, step } = undoable;
+    const { key } = undoable;
     const work = undoable.work.filter(hasBegun);
     for (const [at, run] of work.entries()) {
       const previous = work[at - 1];
-      if (isInDoubt(undoable.node, startOf(run), subject))
-        yield `${key} ran again after a condition had skipped its undo`;
       if (previous === undefined || run.isRetry || !isOpen(undoable, previous, startOf(run))) continue;
+      // Any other task may have failed with nothing in place.
+      if (!hasSucceeded(previous) && !['task', 'each'].includes(undoable.node.kind)) continue;
       // A nested workflow can submit a step after the retry, before the forced cancellation has reached it.
       const calls = retries.filter(startsWithin(startOf(previous), startOf(run)));
-      if (calls.length > 0 && !calls.some(({ notUndone }) => notUndone?.includes(step) ?? true))
-        yield `${key} ran again unannounced, although its undo had failed or never ran`;
+      if (calls.length > 0 && !calls.some(({ givesUpUndos }) => givesUpUndos))
+        yield `${key} ran again without force, although its undo had failed or never ran`;
     }
   }
 }

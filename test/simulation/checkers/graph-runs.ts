@@ -11,8 +11,6 @@ export interface Subject {
   readonly root: Task;
   /** The calls about the root. */
   readonly calls: readonly Call[];
-  /** The retries of its descendants by their ids. */
-  readonly stepRetries: readonly Call[];
   readonly stepRuns: StepRuns;
 }
 
@@ -45,10 +43,15 @@ export function groupStepRuns(root: Task, tasks: ReadonlyMap<string, Task>): Ste
   return new Map([...groups].map(([path, group]) => [path, sortRuns(group)]));
 }
 
-/** Whether the run is part of the retry of a step by its id, which comes between two runs of the root. */
-export function isRetriedById(run: Run, { root, stepRetries }: Subject): boolean {
-  const endedAt = endOf(findLatest(root.runs, startOf(run)) as Run);
-  return stepRetries.some(startsWithin(endedAt, startOf(run)));
+/** The runs of the root that such a manual retry has begun. */
+export function listRetriedRuns({ root, calls }: Subject, isMeant: (retry: Call) => boolean): readonly Run[] {
+  const retries = calls.filter(({ method, error }) => method === 'retry' && error !== 'retry_refused');
+  return root.runs.filter((run) => {
+    const before = retries.filter((call) => startOf(call) < startOf(run));
+    const isOpen = ({ end, error }: Call) => error === undefined && (end?.position ?? startOf(run)) >= startOf(run);
+    const retry = before.findLast(isOpen) ?? before.at(-1);
+    return retry !== undefined && isMeant(retry);
+  });
 }
 
 /** Whether the run of a workflow has ended without its worker, which then neither awaits its steps nor cleans up. */

@@ -4,16 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Call } from '../history.ts';
 import { type Graph, type GraphNode, isWait, listDependencies, toUndoName } from '../workloads/graph-shape.ts';
 import { type Frame, GraphModel, isDue, isSkipped, listItems, type StepState, type World } from './graph-model.ts';
-import {
-  endOf,
-  findLatest,
-  hasStarted,
-  isForcedOrLost,
-  isRetriedById,
-  type Subject,
-  startOf,
-  startsWithin,
-} from './graph-runs.ts';
+import { endOf, findLatest, hasStarted, isForcedOrLost, type Subject, startOf, startsWithin } from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 interface Context extends Subject {
@@ -39,7 +30,7 @@ function* checkWorkflow({ nodes }: Graph, context: Context): Generator<string> {
   for (const node of nodes) {
     for (const item of listItems(node))
       for (const run of stepRuns.get(`${path}/${node.name}#${item}`) ?? [])
-        if (!isRetriedById(run, context)) yield* checkStart({ node, item, run }, context);
+        yield* checkStart({ node, item, run }, context);
     if (node.inner !== undefined) yield* checkWorkflow(node.inner, { ...context, steps: [...steps, node] });
   }
   for (const run of stepRuns.get(`${path}#`) ?? []) if (run.end !== undefined) yield* checkEnd(run, context);
@@ -58,7 +49,7 @@ function* checkStart({ node, item, run }: Start, { model, steps }: Context): Gen
   const worlds = all.filter((world) => isDue(world.get(node.name) as StepState));
   if (worlds.length === 0) return yield `${name} started out of turn: ${describe(all)}`;
   const previous = model.listRuns(frame, node.name, item).at(-1);
-  if (previous !== undefined && worlds.every((world) => model.isKept(frame, node, { run: previous, world })))
+  if (previous !== undefined && model.isKept(frame, node, { run: previous, item }))
     yield `${name} ran again, although it had ${previous.status?.outcome} for good`;
   const { work } = run.specs[0]?.spec ?? {};
   const { saw } = (work?.kind === 'handler' ? work.payload : {}) as { readonly saw?: unknown };
@@ -127,7 +118,7 @@ function* checkReport(call: Call, context: Context): Generator<string> {
   const isFresh = calls.findLast((one) => one.method === 'retry' && !one.error && startOf(one) < startOf(run))?.isFresh;
   if (isFresh && !hasStarted(run) && call.steps?.some(({ state }) => state === 'succeeded' || state === 'failed'))
     yield `get() showed ${text} after a fresh retry that never started`;
-  // The steps of such a run have no final states, and a retry by id changes them afterwards.
+  // The steps of such a run have no final states.
   if (isForcedOrLost(run, context) || !hasStarted(run)) return;
   if (calls.some((other) => other.method === 'delete' && startsWithin(endOf(run), to)(other))) return;
   if ([...context.stepRuns.values()].flat().some(startsWithin(endOf(run), to))) return;
@@ -139,9 +130,11 @@ function* checkReport(call: Call, context: Context): Generator<string> {
 }
 
 function matches(shown: Shown | undefined, expected: StepState): boolean {
-  const { is, stands = 'no' } = expected;
+  const { is, isBeingUndone } = expected;
+  if (isBeingUndone) return shown?.state === 'failed';
   if (!isSkipped(expected)) return shown?.state === (is === 'allowed' ? 'failed' : is) && !shown.kept;
-  if (stands === 'yes' || shown?.kept) return stands !== 'no' && shown?.state === 'succeeded' && shown.kept === true;
+  // A skipped step shows the success of an earlier run whose work is still in place.
+  if (shown?.kept) return shown.state === 'succeeded';
   const reasons = { stopped: ['stopped'], blocked: ['upstream_failed'] }[is as string];
   return (reasons ?? ['condition', 'not_needed', 'upstream_skipped']).includes(shown?.why ?? '');
 }

@@ -1,22 +1,33 @@
 /* Generated workflows: when their undo steps run, and in which order. */
 
-import { type Graph, type GraphNode, listUpstream, toUndoName } from '../workloads/graph-shape.ts';
+import { type Graph, type GraphNode, listUpstream, mayFail, toUndoName } from '../workloads/graph-shape.ts';
 import { listItems } from './graph-model.ts';
-import { endOf, findLatest, hasBegun, type StepRuns, type Subject, startOf, startsWithin } from './graph-runs.ts';
+import {
+  endOf,
+  findLatest,
+  hasBegun,
+  listRetriedRuns,
+  type StepRuns,
+  type Subject,
+  startOf,
+  startsWithin,
+} from './graph-runs.ts';
 import type { Run } from './task.ts';
 
 /** A step that has an undo step, or one of its items. */
 interface Pair {
   readonly name: string;
   readonly work: readonly Run[];
-  /** Whether only a task with a result is undone. */
-  readonly isGuarded: boolean;
+  /** Whether a task without a result may need no undo: by a condition, or because it has left nothing in place. */
+  readonly mayBeSpared: boolean;
+  /** Whether the workflow continues past its failure, which it then has to undo first. */
+  readonly isOptional: boolean;
   readonly undos: readonly Run[];
   /** The runs of the workflow that the step belongs to. */
   readonly owners: readonly Run[];
   /** The runs of the undo steps of the steps that depend on it. */
   readonly laterUndos: readonly Run[];
-  /** Whether its workflow has started the step over between two positions. */
+  /** Whether a retry with `force`, or the undo of its workflow, has started the step over between two positions. */
   readonly wasReset: (from: number, to: number) => boolean;
   /** Whether an operator has given up its undos between two positions. Undefined in a nested workflow. */
   readonly wasPassed: ((from: number, to: number) => boolean) | undefined;
@@ -33,7 +44,7 @@ export function listUndoRuns(stepRuns: StepRuns, nodes: readonly GraphNode[], pa
 }
 
 export function* checkUndoSteps(graph: Graph, subject: Subject): Generator<string> {
-  for (const pair of listPairs(graph, subject, { nodes: [], followsCleanUp: false, reruns: [] })) {
+  for (const pair of listPairs(graph, subject, [])) {
     yield* checkUndos(pair);
     yield* checkRepeats(pair);
     yield* checkFailedRuns(pair, subject);
@@ -41,38 +52,23 @@ export function* checkUndoSteps(graph: Graph, subject: Subject): Generator<strin
   }
 }
 
-function* listPairs(
-  graph: Graph,
-  subject: Subject,
-  outer: { readonly nodes: readonly GraphNode[]; readonly followsCleanUp: boolean; readonly reruns: readonly Run[] },
-): Generator<Pair> {
+/** @param outer the enclosing steps */
+function* listPairs(graph: Graph, subject: Subject, outer: readonly GraphNode[]): Generator<Pair> {
   const { nodes } = graph;
-  const { root, calls, stepRuns } = subject;
-  const path = toPath(outer.nodes);
+  const { stepRuns } = subject;
+  const path = toPath(outer);
   const read = (name: string, item = '') => stepRuns.get(`${path}/${name}#${item}`) ?? [];
-  const listRestarts = (isMeant: (fromStep: string) => boolean) =>
-    root.runs.filter((run) => {
-      const call = calls.findLast((one) => one.method === 'retry' && startOf(one) < startOf(run));
-      return call?.isFresh === true || (call?.fromStep !== undefined && isMeant(call.fromStep));
-    });
-  const restarts = listRestarts(() => true);
+  const passes = listRetriedRuns(subject, ({ givesUpUndos }) => givesUpUndos === true);
+  const resets = [...passes, ...listUndoRuns(stepRuns, outer, 0)];
   for (const node of nodes) {
-    const upstream = listUpstream(graph, node);
-    const reruns = [
-      ...outer.reruns,
-      ...upstream.flatMap((other) => (other.undo ? [] : listItems(other).flatMap((item) => read(other.name, item)))),
-    ];
-    const followsCleanUp = outer.followsCleanUp || [node, ...upstream].some(({ run }) => run !== 'succeeded');
-    if (node.inner) yield* listPairs(node.inner, subject, { nodes: [...outer.nodes, node], followsCleanUp, reruns });
+    if (node.inner) yield* listPairs(node.inner, subject, [...outer, node]);
     const later = nodes.filter((other) => listUpstream(graph, other).includes(node));
-    // A clean-up, and every step after it, may start over in any run.
-    const resets = [...(followsCleanUp ? root.runs : restarts), ...reruns, ...listUndoRuns(stepRuns, outer.nodes, 0)];
-    const passes = listRestarts((fromStep) => fromStep === node.name);
     for (const item of node.undo ? listItems(node) : []) {
       yield {
         name: `${path}/${node.name}#${item}`,
         work: read(node.name, item),
-        isGuarded: node.isGuarded === true,
+        mayBeSpared: node.isGuarded === true || (node.kind !== 'task' && node.kind !== 'each'),
+        isOptional: mayFail(graph, node) || node.failuresMax !== undefined,
         undos: read(toUndoName(node.name), item),
         owners: stepRuns.get(`${path}#`) ?? [],
         laterUndos: later.flatMap((other) => listItems(other).flatMap((one) => read(toUndoName(other.name), one))),
@@ -83,7 +79,7 @@ function* listPairs(
   }
 }
 
-function* checkUndos({ name, work, undos, owners, laterUndos }: Pair): Generator<string> {
+function* checkUndos({ name, isOptional, work, undos, owners, laterUndos }: Pair): Generator<string> {
   // The retry of a task only completes an undo that has failed.
   for (const undo of undos.filter(({ isRetry }) => !isRetry)) {
     const undone = findLatest(work.filter(hasBegun), startOf(undo));
@@ -92,6 +88,7 @@ function* checkUndos({ name, work, undos, owners, laterUndos }: Pair): Generator
     else if (endOf(undone) > startOf(undo)) yield `${name} was undone before it had finished`;
     else if (undos.filter(hasBegun).some(startsWithin(startOf(undone), startOf(undo))))
       yield `${name} was undone twice`;
+    if (isOptional && undone?.status?.outcome !== 'succeeded') continue;
     if (owner.status?.outcome === 'succeeded') yield `${name} was undone in a run that succeeded`;
     if (laterUndos.filter(startsWithin(startOf(owner), endOf(owner))).some((later) => endOf(later) > startOf(undo)))
       yield `${name} was undone before a later step`;
@@ -121,7 +118,7 @@ function* checkSucceededRuns({ name, undos, owners, wasPassed }: Pair): Generato
 }
 
 function* checkFailedRuns(
-  { name, isGuarded, work, undos, owners, wasReset }: Pair,
+  { name, mayBeSpared, work, undos, owners, wasReset }: Pair,
   { root, calls }: Subject,
 ): Generator<string> {
   for (const owner of owners.filter(hasBegun)) {
@@ -130,7 +127,7 @@ function* checkFailedRuns(
     const isForced = calls.some((call) => call.isForced && startsWithin(from, endOf(owner))(call));
     const done = findLatest(work.filter(hasBegun), endOf(owner));
     if ((outcome !== 'failed' && outcome !== 'cancelled') || isForced || done === undefined) continue;
-    if (isGuarded && done.status?.outcome !== 'succeeded') continue;
+    if (mayBeSpared && done.status?.outcome !== 'succeeded') continue;
     const undo = undos.findLast(startsWithin(startOf(done), endOf(owner)));
     if (undo === undefined && !wasReset(startOf(done), endOf(owner)))
       yield `${name} was not undone in a ${outcome} run`;

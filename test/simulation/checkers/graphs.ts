@@ -12,8 +12,7 @@ import {
   toUndoName,
 } from '../workloads/graph-shape.ts';
 import { checkApprovals } from './graph-approvals.ts';
-import { checkCleanUps } from './graph-clean-ups.ts';
-import { GraphModel, listItems } from './graph-model.ts';
+import { listItems } from './graph-model.ts';
 import { checkOpenUndos, hasOpenUndo, isInDoubt } from './graph-open-undos.ts';
 import {
   endOf,
@@ -21,7 +20,7 @@ import {
   groupStepRuns,
   hasStarted,
   isForcedOrLost,
-  isRetriedById,
+  listRetriedRuns,
   type StepRuns,
   startsWithin,
 } from './graph-runs.ts';
@@ -51,7 +50,6 @@ interface Place {
 interface Subject extends Family {
   readonly graph: Graph;
   readonly units: readonly Unit[];
-  readonly model: GraphModel;
   /** For each run of a task in the family, the run of the root that it belongs to. */
   readonly rootRuns: ReadonlyMap<Run, Run | undefined>;
 }
@@ -82,21 +80,21 @@ export function* checkGraphs(tasks: ReadonlyMap<string, Task>, calls: readonly C
     const { shape } = (readPayload(root) as { readonly input: { readonly shape: number } }).input;
     const [graph, stepRuns] = [generateGraph(shape), groupStepRuns(root, tasks)];
     const units = listUnits(graph, { tasks: groupBy(family, toUnitName), stepRuns, enclosing: [] });
-    const isStepRetry = ({ method, taskId }: Call) =>
-      method === 'retry' && taskId !== root.id && family.some(({ id }) => id === taskId);
+    const isStepRetry = ({ method, taskId, error }: Call) =>
+      method === 'retry' && !error && taskId !== root.id && family.some(({ id }) => id === taskId);
     const own = calls.filter(({ taskId }) => taskId === root.id);
-    const history = { root, stepRuns, calls: own, stepRetries: calls.filter(isStepRetry) };
+    const history = { root, stepRuns, calls: own };
     const rootRuns = new Map(
       family.flatMap((task) => task.runs.map((run) => [run, findRootRun(task, run, tasks)] as const)),
     );
-    const subject = { ...history, graph, units, rootRuns, model: new GraphModel(graph, history) };
+    const subject = { ...history, graph, units, rootRuns };
     const findings = [
+      ...calls.filter(isStepRetry).map(({ taskId }) => `the step ${taskId} was retried alone`),
       ...units.flatMap((unit) => [...checkRepeats(unit, subject), ...checkOrder(unit, subject)]),
       ...root.runs.flatMap((run) => [...checkEnd(run, subject)]),
       ...checkSteps(graph, history),
       ...checkUndoSteps(graph, history),
       ...checkOpenUndos(graph, history),
-      ...checkCleanUps(graph, history),
       ...checkApprovals(graph, history),
     ];
     for (const finding of findings) yield { rule: 'workflow', taskId: root.id, message: `shape ${shape}: ${finding}` };
@@ -143,26 +141,10 @@ function listUnits(graph: Graph, { tasks, stepRuns, enclosing }: Members): reado
 }
 
 /** Whether a retry has asked for the unit to run again although it had succeeded. */
-function wasReset(unit: Unit, { root, calls }: Subject, span: { readonly from: number; readonly to: number }): boolean {
+function wasReset(unit: Unit, subject: Subject, { from, to }: { readonly from: number; readonly to: number }): boolean {
   const names = unit.steps.slice(0, 1).flatMap(({ node, upstream }) => [node, ...upstream].map(({ name }) => name));
-  const retries = calls.filter(({ method }) => method === 'retry');
-  return root.runs
-    .filter(({ start }) => span.from < start.position && start.position < span.to)
-    .map((run) => retries.findLast(({ start }) => start.position < run.start.position))
-    .some((call) => call?.isFresh === true || names.includes(call?.fromStep ?? ''));
-}
-
-/** Whether the caller has named a step before the unit, or the unit is or follows a clean-up that is needed again. */
-function isOutdated(
-  { steps }: Unit,
-  { model }: Subject,
-  span: { readonly from: number; readonly to: number },
-): boolean {
-  const nodes = steps.map(({ node }) => node);
-  return nodes.some((node, depth) => {
-    const frame = model.findFrame(nodes.slice(0, depth), span.to);
-    return model.listWorlds(frame).some((world) => model.findRepeatsBefore(frame, node, world) > span.from);
-  });
+  const isMeant = ({ isFresh, fromStep = '' }: Call) => isFresh === true || names.includes(fromStep);
+  return listRetriedRuns(subject, isMeant).some(startsWithin(from, to));
 }
 
 function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
@@ -170,22 +152,16 @@ function* checkRepeats(unit: Unit, subject: Subject): Generator<string> {
     const previous = unit.runs[at - 1];
     if (previous === undefined) continue;
     const span = { from: previous.start.position, to: run.start.position };
-    if (subject.rootRuns.get(previous) === subject.rootRuns.get(run) && !isRetriedById(run, subject))
-      yield `${unit.name} ran twice in one run`;
+    if (subject.rootRuns.get(previous) === subject.rootRuns.get(run)) yield `${unit.name} ran twice in one run`;
     if (endOf(previous) > span.to) yield `${unit.name} was submitted while its earlier task was unfinished`;
-    if (
-      hasSucceeded(previous) &&
-      !isOutdated(unit, subject, span) &&
-      !wasReset(unit, subject, span) &&
-      !wasUndone(unit, previous, span.to)
-    )
+    if (hasSucceeded(previous) && !wasReset(unit, subject, span) && !wasUndone(unit, previous, span.to))
       yield `${unit.name} ran again after it had succeeded`;
   }
 }
 
 function* checkOrder(unit: Unit, subject: Subject): Generator<string> {
   const { units } = subject;
-  const runs = unit.runs.filter((run) => !isRetriedById(run, subject));
+  const { runs } = unit;
   for (const { graph, node } of unit.steps) {
     const direct = listDependencies(graph, node);
     for (const other of units.filter((one) => isWithin(one, direct))) {
@@ -208,13 +184,12 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
   if (outcome === undefined) return;
   const next = root.runs[number]?.start.position ?? Number.POSITIVE_INFINITY;
   const ownSteps = [...stepRuns].flatMap(([path, runs]) => (path.lastIndexOf('/') === 0 ? runs : []));
-  if (ownSteps.some((step) => startsWithin(to, next)(step) && !isRetriedById(step, subject)))
-    yield `a step was submitted after run ${number} had ended`;
+  if (ownSteps.some(startsWithin(to, next))) yield `a step was submitted after run ${number} had ended`;
   // The steps of such a run stop after it. `checkRepeats` and `checkOrder` require the next run to wait for them.
   if (isForcedOrLost(run, subject)) return;
   const started = units.flatMap(({ runs }) => runs.filter(isDuring));
   if (started.some((step) => endOf(step) > to)) yield `run ${number} ended while a step was unfinished`;
-  // A step with an open undo inside that cannot resume fails every run until `--from` names it.
+  // A step with an open undo inside that cannot resume fails every run until a retry has `force`.
   const blocked = subject.graph.nodes.filter(
     (node) => hasOpenUndo(node, { path: '', position: to }, subject) || isInDoubt(node, to, subject),
   );
@@ -230,14 +205,14 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
     const latest = findLatest(unit, to);
     const since = latest?.start.position ?? 0;
     const isStale = (other: Unit) => (findLatest(other, to)?.start.position ?? 0) > since;
-    // The repeat of an undone step repeats no other step.
-    const outdates = (other: Unit) => isStale(other) && !wasUndone(other, findLatest(other, since), to);
+    // Only `keep` retains a result behind a step that runs again.
+    const isKept = listRetriedRuns(subject, ({ keeps }) => keeps === true).some(startsWithin(since, to));
     const isSuperseded =
-      before.some(outdates) || wasReset(unit, subject, { from: since, to }) || wasUndone(unit, latest, to);
+      (!isKept && before.some(isStale)) || wasReset(unit, subject, { from: since, to }) || wasUndone(unit, latest, to);
     if (outcome === 'succeeded' && !isConditional(unit) && (isSuperseded || !hasSucceeded(latest)))
       yield `run ${number} succeeded without a current result of ${unit.name}`;
     const guarded = listPredecessors({ ...unit, steps: unit.steps.slice(-1) }, units);
-    const isOwed = guarded.some((other) => other.runs.some(isDuring) && isStale(other));
+    const isOwed = !isKept && guarded.some((other) => other.runs.some(isDuring) && isStale(other));
     const mayStart = !isWithin(unit, blocked) && !hasUndoFailedAgain(unit, run, subject);
     if (node.run === 'finished' && !node.when && unit.name.endsWith('#0') && isOwed && mayStart)
       yield `run ${number} ended without the clean-up ${unit.name}`;

@@ -1,4 +1,5 @@
 import type { JournalEntry } from '@reeve/sdk';
+import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { Commit, Violation } from '../history.ts';
 import type { Sessions } from './sessions.ts';
 import type { Task } from './task.ts';
@@ -14,6 +15,13 @@ export class Journals {
   readonly #znodes = new Map<string, JournalEntry | undefined>();
   /** By task. */
   readonly #writes = new Map<string, JournalWrite[]>();
+
+  /** By task: the path of the entry which says that it is undoing its steps. */
+  readonly #undoing = new Map<string, string>();
+
+  isUndoing(taskId: string): boolean {
+    return this.#znodes.has(this.#undoing.get(taskId) ?? '');
+  }
 
   listWrites(taskId: string): readonly JournalWrite[] {
     return this.#writes.get(taskId) ?? [];
@@ -46,6 +54,7 @@ export class Journals {
       const earlier = this.#znodes.get(path);
       const entry = data as JournalEntry | undefined;
       if (entry?.state !== undefined) this.#writes.set(taskId, [...this.listWrites(taskId), { entry, commit }]);
+      if (entry?.name === UNDOING_ENTRY) this.#undoing.set(taskId, path);
       if (op === 'delete') this.#znodes.delete(path);
       else if (
         earlier === undefined ||
@@ -82,14 +91,9 @@ function findNestedReceiver({ changes }: Commit, outer: string, tasks: ReadonlyM
   return undefined;
 }
 
-/** A manual retry runs an undone step, a clean-up or a wait that has timed out again. The checkers of generated tasks decide whether it may. */
-function isRenewed(
-  { kind, signal, generation = 0, startedAt }: JournalEntry,
-  entry: JournalEntry | undefined,
-): boolean {
-  if (kind === 'signal') return signal === undefined && entry?.state === 'pending';
-  if (entry?.generation === undefined) return false;
-  return entry.generation > generation || (entry.generation === generation && entry.startedAt > startedAt);
+/** A manual retry runs an undone step or a discarded wait again. The checkers of generated tasks decide whether it may. */
+function isRenewed({ kind, signal, generation = 0 }: JournalEntry, entry: JournalEntry | undefined): boolean {
+  return (entry?.generation ?? 0) > generation || (kind === 'signal' && !signal && entry?.state === 'pending');
 }
 
 function toValue(entry: JournalEntry | undefined): string {

@@ -4,7 +4,7 @@ import { groupBy } from '../checkers/groups.ts';
 import type { Violation } from '../history.ts';
 import type { Booking, LedgerEntry, Override } from './provider.ts';
 
-export const LEDGER_RULES = [
+const LEDGER_RULES = [
   'charged-twice',
   'shipped-twice',
   'refunded-twice',
@@ -49,8 +49,8 @@ class Account {
         if (!this.#standing.delete(entry.id)) yield ['refunded-twice', `${entry.id} was reversed again`];
         return;
       case 'commit':
-        for (const id of this.#standing.keys())
-          this.#committed.set(id, entry.isDone || this.#committed.get(id) === true);
+        for (const { id, item } of this.#standing.values())
+          if (entry.items.includes(item)) this.#committed.set(id, entry.isDone || this.#committed.get(id) === true);
         return;
       case 'override':
         for (const rule of this.#listWaived(entry.override)) this.waived.add(rule);

@@ -1,10 +1,10 @@
 /* The user code of orders. Durable functions and plain parents interpret the same work. */
-import { unreachable } from '@reeve/base';
+import { codeOf, unreachable } from '@reeve/base';
 import type { RunContext } from '@reeve/sdk';
 import { type DurableHandlerContext, durableHandler, type StepContext, type UndoContext } from '@reeve/sdk/handlers';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
-import type { Child, Effect, Order, Work } from './order.ts';
+import { type Child, type Effect, flatten, listItems, type Order, type Work } from './order.ts';
 import { type EffectJob, toCallName, toTaskOptions, toWorkflow, type UndoJob } from './workflow.ts';
 
 interface Code {
@@ -90,7 +90,7 @@ class Checkout {
       case 'sleep':
         return context.sleep(work.name, work.args.ms ?? 1);
       case 'commit':
-        return this.#commit();
+        return this.#commit(work);
       case 'bug':
         return this.#passBug(work.name, work.args.times);
       case 'all':
@@ -104,7 +104,9 @@ class Checkout {
     try {
       return await this.#run(first as Work, last);
     } catch (error) {
-      if (others.length === 0) throw error;
+      // A cancellation refuses an ordinary fallback. One that is protected from that has to look for itself.
+      const isProtected = flatten(others).some((work) => 'args' in work && work.args.shielded);
+      if (others.length === 0 || (isProtected && codeOf(error) === 'aborted')) throw error;
       return this.#tryInTurn(others, last);
     }
   }
@@ -117,11 +119,12 @@ class Checkout {
     return (await (races === 1 ? race(members) : Promise.race(members))) !== undefined;
   }
 
-  async #commit(): Promise<void> {
-    const { context, order, recorder } = this.#options;
-    recorder.provider.note(order, { kind: 'commit', isDone: false });
+  async #commit(work: Work): Promise<void> {
+    const { context, order, recorder, body } = this.#options;
+    const items = listItems(body.slice(0, body.indexOf(work)));
+    recorder.provider.note(order, { kind: 'commit', items, isDone: false });
     await context.commit();
-    recorder.provider.note(order, { kind: 'commit', isDone: true });
+    recorder.provider.note(order, { kind: 'commit', items, isDone: true });
   }
 
   #passBug(name: string, times: number | undefined): void {

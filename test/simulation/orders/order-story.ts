@@ -1,12 +1,12 @@
 /* A customer places an order, and an operator cancels and retries it. Both use only the SDK. */
-import { codeOf } from '@reeve/base';
+import { codeOf, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Reeve, TaskId, TaskStatus } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
 import type { Client } from '../workloads/client.ts';
-import { compileOrder, flatten, hasCodeChange, KINDS, listBills, type Order, type OrderInstruction } from './order.ts';
+import { compileOrder, flatten, hasCodeChange, KINDS, listItems, type Order, type OrderInstruction } from './order.ts';
 import type { Override } from './provider.ts';
 import { toWorkflow } from './workflow.ts';
 
@@ -85,18 +85,23 @@ async function submit(reeve: Reeve, order: Order, params: Params): Promise<TaskI
   return (await reeve.workflows.submit('order', workflow, null, options)).taskId;
 }
 
+/** `from` may name a step that no run has reached. */
+const isUnknownStep = (error: unknown) =>
+  codeOf(error) === 'invalid_argument' && messageOf(error).startsWith('Unknown step');
+
 /** Resolves to the code of an expected refusal. */
 function toAnswer(call: Promise<unknown>): Promise<string | undefined> {
   return call.then(
     () => undefined,
-    (error: unknown) => (ANSWERS.includes(codeOf(error) ?? '') ? codeOf(error) : Promise.reject(error)),
+    (error: unknown) =>
+      ANSWERS.includes(codeOf(error) ?? '') || isUnknownStep(error) ? codeOf(error) : Promise.reject(error),
   );
 }
 
 /** Adds the outcome of each run to the ledger. */
 export function noteOutcomes({ orders, ledger, provider }: Recorder): void {
   for (const [taskId, { order, body }] of orders) {
-    const items = [...listBills(body), ...flatten(body).flatMap(({ op, name }) => (op === 'ship' ? name : []))];
+    const items = listItems(body);
     for (const { status, end } of ledger.tasks.get(taskId)?.runs ?? []) {
       if (status?.outcome === 'succeeded') provider.note(order, { kind: 'success', items }, end);
       // A run that no worker has begun says nothing about the undos of the one before it.
@@ -181,8 +186,12 @@ class Desk {
   #toOverride(flag: Flag): Override | undefined {
     if (flag === 'none' || flag === 'corrected') return undefined;
     if (flag === 'from' || flag === 'fresh') return 'repeat';
-    // `keep` also lets changed code skip recorded work.
-    return flag === 'keep' && !hasCodeChange(this.#order.body) ? 'keep' : 'anything';
+    // `keep` also lets changed code skip recorded work, and a plain parent run the children again that have had a fallback.
+    const { body } = this.#order;
+    const hasPlain =
+      KINDS[this.#params.kind] === 'plain' || flatten(body).some((work) => 'kind' in work && work.kind === 'plain');
+    const hasFallback = flatten(body).some(({ op }) => op === 'fallback');
+    return flag === 'keep' && !hasCodeChange(body) && !(hasPlain && hasFallback) ? 'keep' : 'anything';
   }
 
   async #send(way: (typeof WAYS)[number], flag: Flag): Promise<unknown> {
@@ -211,7 +220,7 @@ class Desk {
   }
 
   #toOptions(flag: Flag) {
-    const names = this.#order.body.flatMap((work) =>
+    const names = (KINDS[this.#params.kind] === 'plain' ? [] : this.#order.body).flatMap((work) =>
       'cover' in work && !work.args.child && !work.args.renamed ? work.name : [],
     );
     const from = names[this.#params.from] ?? names[0];

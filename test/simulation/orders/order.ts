@@ -127,8 +127,13 @@ export function flatten(body: readonly Work[]): readonly Work[] {
   return body.flatMap((work) => [work, ...('body' in work ? flatten(work.body) : [])]);
 }
 
-export function listBills(body: readonly Work[]): readonly string[] {
+function listBills(body: readonly Work[]): readonly string[] {
   return [...new Set(flatten(body).flatMap((work) => (work.op === 'charge' ? work.bills : [])))];
+}
+
+/** The bills and the shipments. */
+export function listItems(body: readonly Work[]): readonly string[] {
+  return [...listBills(body), ...flatten(body).flatMap(({ op, name }) => (op === 'ship' ? name : []))];
 }
 
 /** Whether the second release runs other calls than the first. */

@@ -26,7 +26,7 @@ export type Fact =
   | Booking
   /** A refund, or the recall of a shipment. */
   | { readonly kind: 'reverse'; readonly id: string; readonly isHandWritten: boolean }
-  | { readonly kind: 'commit'; readonly isDone: boolean }
+  | { readonly kind: 'commit'; readonly items: readonly string[]; readonly isDone: boolean }
   | { readonly kind: 'override'; readonly override: Override }
   | { readonly kind: 'success'; readonly items: readonly string[] }
   | { readonly kind: 'failure'; readonly isUndoFailed: boolean };

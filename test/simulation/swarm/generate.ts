@@ -214,18 +214,11 @@ class Generator {
     }
     const args = this.#drawArgs(INSTRUCTIONS[op], 0.45);
     if (op === 'gather') return { op, args, body: this.#repeat(1, 3, () => this.#draw('child', inner)) };
-    if (op === 'think' && depth.blocks > 0) return this.#drawThinkingBranch(inner);
+    // A timer outside steps has no recorded order, so it must not stand beside another branch.
+    if (op === 'think' && depth.blocks > 0) return this.#draw('step', inner);
     if (op === 'fork') return { op, args, body: [this.#draw('step', inner)] };
     const isBlock = (BLOCKS as readonly Op[]).includes(op);
     return { op, args, body: isBlock ? this.#repeat(2, 3, () => this.#drawDurable(inner)) : [] };
-  }
-
-  /** A timer outside steps has no recorded order, so it must neither end a branch nor race with a child or a cancellation. */
-  #drawThinkingBranch(depth: Depth): Instruction {
-    const step = this.#draw('step', depth);
-    if (this.#listEnabled(['child', 'gather', 'successor', 'cancel-task', 'retry-task', 'deadlineMs']).length > 0)
-      return step;
-    return { op: 'seq', args: {}, body: [{ op: 'think', args: {}, body: [] }, step] };
   }
 
   #drawArgs(choices: Readonly<Record<string, readonly number[]>>, share: number): Record<string, number> {

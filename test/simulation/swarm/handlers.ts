@@ -65,6 +65,7 @@ export class GeneratedHandlers {
       ...{ shard: context.shard?.index, gpus: context.devices?.gpu ?? [], restoredFence: context.saved },
       shardCount: context.shard?.count,
       stamp: job.stamp,
+      isUndoing: recorder.ledger.journals.isUndoing(taskId),
       calls: [],
       executions: [],
     };

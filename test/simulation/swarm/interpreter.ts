@@ -1,8 +1,8 @@
 import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { newTaskId, type RunContext, type TaskHandle, type TaskId } from '@reeve/sdk';
-import type { DurableHandlerContext, StepContext } from '@reeve/sdk/handlers';
-import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
+import type { DurableHandlerContext, StepContext, UndoContext } from '@reeve/sdk/handlers';
+import { RUN_END_ENTRY, toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import { isAuthorOf, type Run, readJob } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
@@ -30,11 +30,13 @@ interface Place {
   readonly instruction: Instruction;
   readonly isForked: boolean;
   readonly handles?: SeenError | undefined;
-  readonly isFallback?: boolean | undefined;
   readonly races?: ContextCall['races'];
+  readonly closedBy?: ContextCall['closedBy'];
+  /** Whether another branch runs beside it. */
+  readonly isBeside?: boolean;
 }
 
-type Undo = (value: unknown, step: StepContext) => unknown;
+type Undo = (value: unknown, step: UndoContext) => unknown;
 
 const THINK_MS = 5;
 
@@ -59,7 +61,8 @@ export class Interpreter {
     for (const place of places) await this.#run(place);
   }
 
-  async #run(place: Place): Promise<unknown> {
+  /** Not `async`, because a race closes only a wait whose own promise it gets. */
+  #run(place: Place): Promise<unknown> {
     const { op, body } = place.instruction;
     const inner = toPlaces(body, place);
     switch (op) {
@@ -82,22 +85,22 @@ export class Interpreter {
       case 'seq':
         return this.#runInOrder(inner);
       case 'all':
-        return Promise.all(inner.map((branch) => this.#run(branch)));
+        return Promise.all(inner.map((branch) => this.#run({ ...branch, isBeside: true })));
       case 'race':
-        return inner.length === 0 ? undefined : this.#race(place, inner);
+        return inner.length === 0 ? Promise.resolve() : this.#race(place, inner);
       case 'try':
         return this.#try(place, inner);
       case 'finally':
         return this.#runInOrder(inner.slice(0, 1)).then(
           () => this.#runInOrder(inner.slice(1)),
           async (error: unknown) => {
-            await this.#handle(inner.slice(1), { error, isFallback: false });
+            await this.#handle(inner.slice(1), error);
             throw error;
           },
         );
       case 'fork':
         for (const branch of inner) this.#run({ ...branch, isForked: true, races: [] }).catch(() => {});
-        return undefined;
+        return Promise.resolve();
       default:
         return unreachable(op);
     }
@@ -107,30 +110,25 @@ export class Interpreter {
     const race: { end?: Moment } = {};
     const races = [...(place.races ?? []), race];
     try {
-      const members = branches.map((branch) => this.#run({ ...branch, races }).then(() => branch.name));
-      return this.#decide(place, await Promise.race(members));
+      const members = branches.map((branch) =>
+        this.#run({ ...branch, races, closedBy: race, isBeside: true }).then(() => branch.name),
+      );
+      return this.#decide(place, await this.#options.context.race(members));
     } finally {
       race.end = this.#options.recorder.now();
     }
   }
 
-  /** A worker reads the code of a `catch` block to see whether it throws, so each kind needs a callback of its own. */
   #try(place: Place, inner: readonly Place[]): Promise<void> {
-    const tried = this.#runInOrder(inner.slice(0, 1));
-    if (place.instruction.args.rethrows)
-      return tried.catch(async (error: unknown) => {
-        this.#decide(place, toSeenError(error));
-        await this.#handle(inner.slice(1), { error, isFallback: false });
-        throw error;
-      });
-    return tried.catch(async (error: unknown) => {
+    return this.#runInOrder(inner.slice(0, 1)).catch(async (error: unknown) => {
       this.#decide(place, toSeenError(error));
-      await this.#handle(inner.slice(1), { error, isFallback: place.isFallback ?? true });
+      await this.#handle(inner.slice(1), error);
+      if (place.instruction.args.rethrows) throw error;
     });
   }
 
-  #handle(places: readonly Place[], { error, isFallback }: { error: unknown; isFallback: boolean }): Promise<void> {
-    return this.#runInOrder(places.map((place) => ({ ...place, handles: toSeenError(error), isFallback })));
+  #handle(places: readonly Place[], error: unknown): Promise<void> {
+    return this.#runInOrder(places.map((place) => ({ ...place, handles: toSeenError(error) })));
   }
 
   async #work({ name, instruction }: Place): Promise<void> {
@@ -139,35 +137,74 @@ export class Interpreter {
       await context.save(pass.fence);
       pass.saved = recorder.now();
     }
-    await code.execute({ pass, context, name, instruction, signal: context.signal });
+    await code.execute({
+      pass,
+      context,
+      name,
+      instruction,
+      signal: context.signal,
+      mustFail: this.#isBeingHandled(name),
+    });
+  }
+
+  /** Whether an earlier pass was cut off while it handled the error of this code. A replay that missed it would wait for other code. */
+  #isBeingHandled(name: string): boolean {
+    const { recorder, pass } = this.#options;
+    const { journals, tasks } = recorder.ledger;
+    const end = journals
+      .listWrites(pass.taskId)
+      .findLast(({ entry }) => entry.name === RUN_END_ENTRY && entry.state === 'failed');
+    const since = Math.max(end?.commit.position ?? 0, tasks.get(pass.taskId)?.runs.at(-1)?.start.position ?? 0);
+    return recorder.observations.passes.some(
+      ({ taskId, start, calls, executions }) =>
+        taskId === pass.taskId &&
+        start.position > since &&
+        executions.some((one) => one.name === name && calls.some(({ handles }) => handles?.cause === one.value)),
+    );
   }
 
   #step(place: Place): Promise<unknown> {
     const { code, context, pass } = this.#options;
     const { name, instruction } = place;
-    const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, shielded, undo } = instruction.args;
+    const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, shielded, exposed, undo } = instruction.args;
     const options = {
       ...(attempts && { retries: attempts - 1 }),
       ...(stepBackoffMs && { backoff: stepBackoffMs }),
       ...(stepBackoffMaxMs && { backoffMax: stepBackoffMaxMs }),
       ...(stepTimeoutMs && { timeout: stepTimeoutMs }),
-      ...(shielded && { cancellable: false }),
+      ...((shielded || (this.#isCleaningUp && !exposed)) && { cancellable: false }),
       ...(undo && { undo: this.#toUndo(name, instruction) }),
     };
     const run = (step: StepContext) => code.execute({ pass, context, name, instruction, signal: step.signal, step });
     return this.#call({ kind: 'step', ...place }, () => {
       const promise = context.step(name, run, options);
-      // The promise's own `then` would tell the worker that the handler has observed it.
-      return place.isForked ? Promise.prototype.then.call(promise) : promise;
+      return place.isForked ? spyOn(promise) : promise;
     });
   }
 
   #toUndo(name: string, instruction: Instruction): Undo {
     const { code, context, pass } = this.#options;
+    const { attempts, stepBackoffMs, stepBackoffMaxMs, stepTimeoutMs, retries, backoffMs, backoffMaxMs, timeoutMs } =
+      instruction.args;
+    // An undo shares the policy of its step or child.
+    const shared = {
+      attempts: attempts ?? (retries && retries + 1),
+      stepBackoffMs: stepBackoffMs ?? backoffMs,
+      stepBackoffMaxMs: stepBackoffMaxMs ?? backoffMaxMs,
+      stepTimeoutMs: stepTimeoutMs ?? timeoutMs,
+    };
+    const policy = Object.fromEntries(Object.entries(shared).filter(([, value]) => value));
     return (value, step) =>
       code.execute({
-        ...{ pass, context, step, signal: step.signal, name: toUndoName(name), undoes: { step: name, value } },
-        instruction: { ...instruction, args: UNDOS[instruction.args.undo ?? 0] ?? {} },
+        ...{
+          pass,
+          context,
+          step,
+          signal: step.signal,
+          name: toUndoName(name),
+          undoes: { step: name, value, stepKey: step.stepKey },
+        },
+        instruction: { ...instruction, args: { ...policy, ...UNDOS[instruction.args.undo ?? 0] } },
       });
   }
 
@@ -182,10 +219,10 @@ export class Interpreter {
     const sleeping = this.#call({ kind: 'sleep', ...place }, () =>
       until ? context.sleepUntil(name, wakeAt) : context.sleep(name, elapsed && isOver && isFirstRun ? -1 : ms),
     );
-    const wait = () => context.waitForSignal(toLoserName(name), { signals: SIGNAL_NAMES });
-    const waitInFunction = async () => await wait();
     const { races } = instruction.args;
-    if (races) Promise.race([sleeping, races === 2 ? waitInFunction() : wait()]).catch(() => {});
+    if (!races) return sleeping;
+    const members = [sleeping, context.waitForSignal(toLoserName(name), { signals: SIGNAL_NAMES })];
+    (races === 2 ? context.race(members) : Promise.race(members)).catch(() => {});
     return sleeping;
   }
 
@@ -194,11 +231,17 @@ export class Interpreter {
     const { name, instruction } = place;
     const { sendMs = 0, unsent, answers } = instruction.args;
     if (!unsent) signals.send({ pass, wait: name, afterMs: sendMs, answers });
-    const options = { signals: toSignalNames(instruction), timeout: toSignalTimeoutMs(instruction) };
-    return this.#call({ kind: 'signal', ...place }, async () => {
-      const signal = await context.waitForSignal<number>(name, options);
-      return signal && (signal.name === toSignalName(signal.payload) ? signal.payload : `the name ${signal.name}`);
-    });
+    // No race can close a wait inside another function, so such a wait has to say that it keeps listening.
+    const keepOpen = place.isBeside === true && place.closedBy === undefined;
+    const options = { signals: toSignalNames(instruction), timeout: toSignalTimeoutMs(instruction), keepOpen };
+    return this.#call({ kind: 'signal', ...place }, () =>
+      context
+        .waitForSignal<number>(name, options)
+        .then(
+          (signal) =>
+            signal && (signal.name === toSignalName(signal.payload) ? signal.payload : `the name ${signal.name}`),
+        ),
+    );
   }
 
   async #runChild(place: Place): Promise<void> {
@@ -224,13 +267,14 @@ export class Interpreter {
     const { job } = this.#options;
     const { detach, undo, leaves: _leaves, cancels: _cancels, ...given } = instruction.args;
     const lineage = job.lineage + (job.args.durable ? 'd' : 'p');
-    const isAttached = Boolean(job.args.durable) && !detach && !this.#isCleaningUp;
+    const isDetached = Boolean(detach) || this.#isCleaningUp;
+    const isAttached = Boolean(job.args.durable) && !isDetached;
     const args = dropConflicts(given, lineage);
     const child = { name, args, program: instruction.body, lineage, isAttached };
     const refusesUndo =
       !job.args.durable || args.ownId || args.unique || args.debounceMs || args.shards || args.eachHost;
-    if (!undo || refusesUndo) return this.#submit(child, { detach: Boolean(detach) });
-    const options = { detach: Boolean(detach), undo: this.#toUndo(toChildEntryName(name), instruction) };
+    if (!undo || refusesUndo) return this.#submit(child, { detach: isDetached });
+    const options = { detach: isDetached, undo: this.#toUndo(toChildEntryName(name), instruction) };
     return this.#submit({ ...child, hasUndo: true }, options);
   }
 
@@ -260,11 +304,10 @@ export class Interpreter {
 
   /** An application derives such an id from its data, so it is the same until the work starts over. */
   #findOwnId(child: Job): TaskId {
-    const { recorder, job, pass } = this.#options;
+    const { recorder, pass } = this.#options;
     const { runs = [] } = recorder.ledger.tasks.get(pass.taskId) ?? {};
     const retries = recorder.history.calls.filter(({ method, taskId }) => method === 'retry' && taskId === pass.taskId);
     const startsOver = (run: Run) =>
-      !job.args.durable ||
       retries.findLast((call) => call.start.position < run.start.position && isAuthorOf(call, run))?.isFresh === true;
     const key = `${pass.taskId} ${runs.findLast(startsOver)?.start.zxid} ${child.name}`;
     const taskId = recorder.ownIds.get(key) ?? newTaskId();
@@ -283,24 +326,29 @@ export class Interpreter {
     Object.assign(call, { end: recorder.now() });
   }
 
-  async #call(
-    request: Place & Pick<ContextCall, 'kind' | 'taskIds'>,
-    perform: () => Promise<unknown>,
-  ): Promise<unknown> {
+  #call(request: Place & Pick<ContextCall, 'kind' | 'taskIds'>, perform: () => Promise<unknown>): Promise<unknown> {
     const { pass, recorder } = this.#options;
-    const call: ContextCall = { ...request, start: recorder.now(), isCleanUp: this.#isCleaningUp };
+    const { exposed, shielded } = request.instruction.args;
+    const isDoomed = this.#isCleaningUp && Boolean(exposed) && !shielded;
+    const call: ContextCall = {
+      ...request,
+      start: recorder.now(),
+      isCleanUp: this.#isCleaningUp && !isDoomed,
+      isDoomed,
+    };
     const settle = (outcome: Pick<ContextCall, 'value' | 'error'>) => {
       Object.assign(call, outcome, { end: recorder.now() });
       recorder.trace(pass.process, `${call.kind} ${call.name} settled ${pass.taskId} ${JSON.stringify(outcome)}`);
     };
     pass.calls.push(call);
-    try {
-      settle({ value: await perform() });
-      return call.value;
-    } catch (error) {
+    const onError = (error: unknown) => {
       settle({ error: toSeenError(error) });
       return this.#rethrow(error);
-    }
+    };
+    return perform().then((value) => {
+      settle({ value });
+      return value;
+    }, onError);
   }
 
   #rethrow(error: unknown): never {
@@ -330,9 +378,15 @@ export function toSignalTimeoutMs({ args }: Instruction): number | undefined {
   return args.waitMs ?? (args.unsent ? 300 : undefined);
 }
 
+/** Follows the promise of a call without telling the worker that the handler has observed it. */
+function spyOn(promise: Promise<unknown>): Promise<unknown> {
+  Object.defineProperty(promise, 'constructor', { value: Promise });
+  return Promise.prototype.then.call(promise);
+}
+
 function toPlaces(program: Program, parent: Omit<Place, 'instruction'>): Place[] {
   const prefix = parent.name === '' ? '' : `${parent.name}.`;
-  return program.map((instruction, i) => ({ ...parent, name: `${prefix}${i}`, instruction }));
+  return program.map((instruction, i) => ({ ...parent, closedBy: undefined, name: `${prefix}${i}`, instruction }));
 }
 
 function listEarlySignals(places: readonly Place[]): Place[] {

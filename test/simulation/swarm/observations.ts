@@ -31,8 +31,8 @@ export interface Execution {
   readonly value: number;
   readonly start: Moment;
   readonly step?: { readonly idempotencyKey: string; readonly attempt: number };
-  /** Present in an undo, with the result that it received. */
-  readonly undoes?: { readonly step: string; readonly value: unknown } | undefined;
+  /** Present in an undo, with the result and the key that it received. */
+  readonly undoes?: { readonly step: string; readonly value: unknown; readonly stepKey: string } | undefined;
   abort?: Abort;
   end?: Moment;
   outcome?: 'succeeded' | 'failed' | 'deferred' | 'aborted';
@@ -44,16 +44,18 @@ export interface ContextCall {
   readonly name: string;
   readonly instruction: Instruction;
   readonly start: Moment;
-  /** Whether the handler had seen its cancellation. */
+  /** Whether the handler had seen its cancellation, and has protected the call from it. */
   readonly isCleanUp: boolean;
+  /** Marks a step after the cancellation that has no such protection. */
+  readonly isDoomed?: boolean;
   /** The error that its `catch` or `finally` block is handling. */
   readonly handles?: SeenError | undefined;
-  /** Whether it stands only in `catch` blocks that do not throw. */
-  readonly isFallback?: boolean | undefined;
   /** Whether no code awaits the call. */
   readonly isForked: boolean;
   /** The races that await the call. If one of them ends first, the call has lost. */
   readonly races?: readonly { readonly end?: Moment }[] | undefined;
+  /** The race of which it is a direct member. Only that one closes a signal wait. */
+  readonly closedBy?: { readonly end?: Moment } | undefined;
   /** The tasks that it waits for. */
   readonly taskIds?: readonly string[];
   end?: Moment;
@@ -81,6 +83,8 @@ export interface Pass {
   readonly restoredFence: unknown;
   /** The generated default in its payload. */
   readonly stamp?: number | undefined;
+  /** Whether the task was undoing its steps, so that the pass only collects and runs undos. */
+  readonly isUndoing: boolean;
   readonly start: Moment;
   readonly calls: ContextCall[];
   readonly executions: Execution[];

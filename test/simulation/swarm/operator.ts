@@ -72,7 +72,7 @@ export const OPERATOR_ACTIONS = {
       operator.afterFinish(client, task, async (handle) => {
         if (waitMs > 0) await sleep(waitMs);
         const options = { fresh: fresh === 1 };
-        const retry = () => client.call('retry', handle, options);
+        const retry = () => client.retryAnyway(handle, options);
         if (rival > 0) await Promise.all([retry(), rival === 1 ? retry() : client.change('delete', handle)]);
         else if (
           byFilter === 0 ||
@@ -112,7 +112,7 @@ export const OPERATOR_ACTIONS = {
         await client.finished(handle);
         await sleep(waitMs);
         if (deletes === 1) return client.change('delete', handle);
-        return client.call('retry', handle, { fresh: fresh === 1, by: RIVAL_PREFIX + client.recorder.now().position });
+        return client.retryAnyway(handle, { fresh: fresh === 1, by: RIVAL_PREFIX + client.recorder.now().position });
       }),
   ),
 

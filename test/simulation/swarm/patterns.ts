@@ -18,7 +18,7 @@ const EXCLUSIVE = '{pair=3|pair=3|gpu=2|cpu=9 pinned=1}';
 const RATED = '{slow=1|slow=3|tokens=1 cost={7|20}|metered=1|queue=3}';
 const FAN_OUT = '{shards=3|shards=3 parallel={1|2}|eachHost=1 startWithinMs=9000}';
 const CLEAN_UP =
-  '{(step ms=900)|(step defers=1 deferMs=900)|(step failures=1 attempts=2 stepBackoffMs={900|5000})|(child (work ms=900))}';
+  '{(step ms=900)|(step exposed=1)|(step defers=1 deferMs=900)|(step failures=1 attempts=2 stepBackoffMs={900|5000})|(child (work ms=900))}';
 const FAILOVER = 'primary {kill|stop} downMs=10';
 const WORKER_EXIT = 'w1 {kill|stop|drain} downMs=10';
 

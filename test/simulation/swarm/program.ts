@@ -49,9 +49,11 @@ export const INSTRUCTIONS = {
     stepBackoffMaxMs: [],
     stepTimeoutMs: [200],
     shielded: [1],
+    /** Lacks `cancellable: false` even in a clean-up. */
+    exposed: [1],
     undo: [1, 1, 1, 2, 3, 4, 5],
   },
-  /** `elapsed` passes a negative duration once the sleep is over, as `dueAt - Date.now()` does. `races` a signal wait, with 2 one in an `async` function. `tooLong` reaches a limit. */
+  /** `elapsed` passes a negative duration once the sleep is over, as `dueAt - Date.now()` does. `races` a signal wait natively (1), or with `context.race()` (2). `tooLong` reaches a limit. */
   sleep: { ms: WAIT_MS, until: [1], elapsed: [1], races: [], tooLong: [] },
   /**
    * A client sends the signal `sendMs` after the wait has begun, or after the task has started, or never. With `answers`,

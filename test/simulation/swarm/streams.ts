@@ -12,7 +12,11 @@ const PADDING = 'x'.repeat(300);
 const EVENTS_PER_CONNECTION = 3;
 
 /** Spreads an execution's chunks over its duration and over two streams. The returned function writes the rest. */
-export function startChunks(context: RunContext, execution: Execution, durationMs: number): () => void {
+export function startChunks(
+  context: Pick<RunContext, 'stream' | 'publish'>,
+  execution: Execution,
+  durationMs: number,
+): () => void {
   const { chunks = 0 } = execution.instruction.args;
   const streams = [context.stream<Chunk>('even'), context.stream<Chunk>('odd')];
   let index = 0;

@@ -193,7 +193,7 @@ function withProgram(step: Step, program: readonly Tree[]): Step {
 function mapArgs(program: readonly Tree[] | undefined, map: (name: string, value: number) => number): readonly Tree[] {
   return (program ?? []).map(({ op, args, body }) => ({
     op,
-    args: Object.fromEntries(Object.entries(args).map(([name, value]) => [name, map(name, value)])),
+    args: Object.fromEntries(Object.entries(args).map(([name, value = 0]) => [name, map(name, value)])),
     body: mapArgs(body, map),
   }));
 }

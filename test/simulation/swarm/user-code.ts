@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { ReeveError, type RunContext } from '@reeve/sdk';
+import { ReeveError } from '@reeve/sdk';
 import { DoNotRetry, RetryAfter, type StepContext, StepFailedError } from '@reeve/sdk/handlers';
 import type { Recorder } from '../recorder.ts';
 import { LIMITS } from '../settings.ts';
@@ -16,7 +16,9 @@ export interface ExecutionRequest {
   readonly signal: AbortSignal;
   readonly step?: StepContext;
   readonly undoes?: Execution['undoes'];
-  readonly context: RunContext;
+  readonly context: Parameters<typeof startChunks>[0];
+  /** Repeats the last failure, without counting as another execution. */
+  readonly mustFail?: boolean;
 }
 
 /** The functions of steps and plain handlers. They act like an outside service, whose state survives every crash. */
@@ -30,12 +32,21 @@ export class UserCode {
     this.#recorder = recorder;
   }
 
-  async execute({ pass, name, instruction, signal, step, undoes, context }: ExecutionRequest): Promise<number> {
+  async execute({
+    pass,
+    name,
+    instruction,
+    signal,
+    step,
+    undoes,
+    context,
+    mustFail,
+  }: ExecutionRequest): Promise<number> {
     const recorder = this.#recorder;
     const { deferMs = 1, backsOff, holds, deaf, permanent, retryInMs, uneven } = instruction.args;
     const isFirstPart = pass.shard === undefined ? pass.process === 'w1' : pass.shard === 0;
     const { ms = 0, defers = 0, hangs = 0, failures = 0 } = uneven && !isFirstPart ? {} : instruction.args;
-    const count = (this.#counts.get(`${pass.taskId} ${name}`) ?? 0) + 1;
+    const count = (this.#counts.get(`${pass.taskId} ${name}`) ?? 0) + (mustFail ? 0 : 1);
     this.#counts.set(`${pass.taskId} ${name}`, count);
     this.#lastValue += 1;
     const value = this.#lastValue;

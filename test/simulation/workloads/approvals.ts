@@ -1,5 +1,6 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import type { OpenWait } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
 import type { Approval, ApprovalRun } from '../history.ts';
 import type { Client } from './client.ts';
@@ -39,13 +40,12 @@ export const approvalsStory = story(
     const workflow = await client.reeve.workflows.submit('approvals', { version: 3, steps, result }, null);
     const needed = isFanOut ? ITEMS : 1;
     for (const run of [0, 1]) {
-      const retry = run > 0 ? await client.retryWorkflow(workflow, { from: 'build' }) : undefined;
+      const retry = run > 0 ? await client.call('retry', workflow, { from: 'build' }) : undefined;
       if (retry?.error !== undefined) return;
-      const isAwaitedAgain = retry?.awaitedAgain?.includes('review') === true;
-      const record: ApprovalRun = { taskId: workflow.taskId, run, needed, approvals: [], isAwaitedAgain };
+      const record: ApprovalRun = { taskId: workflow.taskId, run, needed, approvals: [] };
       client.recordApprovals(record);
-      const send = async (id: string, { name = 'approve', ...options }: { name?: string; wait?: string } = {}) => {
-        const approval: Approval = { id, name, ...options };
+      const send = async (id: string, { name = 'approve', ...options }: { name?: string; wait?: OpenWait } = {}) => {
+        const approval: Approval = { id, name, ...(options.wait && { wait: options.wait.name }) };
         record.approvals.push(approval);
         approval.answer = await workflow.sendSignal(name, id, { id, ...options }).then(
           ({ duplicate }) => (duplicate ? 'duplicate' : 'accepted'),
@@ -56,7 +56,7 @@ export const approvalsStory = story(
       if (run > 0) await send('0 0');
       await sleep(signalMs);
       const waits = named === 1 ? ((await workflow.describe()).waits ?? []) : [];
-      await Promise.all(waits.map(({ name }, at) => send(`${run} ${at}`, { wait: name })));
+      await Promise.all(waits.map((wait, at) => send(`${run} ${at}`, { wait })));
       const others = Array.from({ length: needed + extra }, (_, at) => `${run} ${at}`).slice(waits.length);
       await Promise.all(others.map((id) => send(id)));
       const { status } = await client.finished(workflow);

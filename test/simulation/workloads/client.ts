@@ -2,10 +2,9 @@ import { codeOf } from '@reeve/base';
 import {
   type CancelOptions,
   newTaskId,
+  type OpenWait,
   type Reeve,
   type RetryOptions,
-  type RetryResult,
-  type RetryWorkflowOptions,
   type StepSummary,
   type SubmitHandlerOptions,
   type TaskHandle,
@@ -25,16 +24,10 @@ const EXPECTED_ERRORS = new Set([
   'task_not_resumable',
   'task_unknown',
   'key_taken',
+  'retry_refused',
   // A change by filter has left out the task.
   'not_selected',
 ]);
-
-function toOwnCleanUps(task: TaskHandle, { cleanUps, kept = [] }: RetryResult): Pick<Call, 'cleanUps' | 'keptSignals'> {
-  return {
-    cleanUps: cleanUps.flatMap(({ taskId, step }) => (taskId === task.taskId ? step : [])),
-    keptSignals: kept.flatMap(({ taskId, kind, name }) => (taskId === task.taskId && kind === 'signal' ? name : [])),
-  };
-}
 
 export interface ClientOptions {
   readonly reeve: Reeve;
@@ -109,39 +102,39 @@ export class Client {
     });
   }
 
-  call(method: 'cancel' | 'retry' | 'start', task: TaskHandle, options?: CancelOptions & RetryOptions): Promise<Call> {
+  call(
+    method: 'cancel' | 'retry' | 'start',
+    task: TaskHandle,
+    options?: Omit<CancelOptions, 'force'> & RetryOptions,
+  ): Promise<Call> {
     const flags = {
       ...(options?.cascade && { isCascading: true }),
-      ...(options?.force && { isForced: true }),
+      ...(options?.force && (method === 'retry' ? { givesUpUndos: true } : { isForced: true })),
       ...(options?.fresh && { isFresh: true }),
       ...(options?.repeatCaught && { repeatsCaught: true }),
+      ...((options?.keep || options?.repeatCaught) && { keeps: true }),
       ...(options?.by && { by: options.by }),
       ...(options?.from && { fromStep: options.from }),
     };
     return this.#record(method, task, async (call) => {
       Object.assign(call, flags);
-      if (method !== 'retry') return task[method](options);
-      Object.assign(call, toOwnCleanUps(task, await this.reeve.task(task.taskId).retry(options)));
+      await task[method](options as CancelOptions);
     });
   }
 
-  retryWorkflow(task: TaskHandle, options: RetryWorkflowOptions): Promise<Call> {
-    return this.#record('retry', task, async (call) => {
-      Object.assign(call, { isFresh: options.fresh, fromStep: options.from });
-      const result = await this.reeve.workflows.retry(task.taskId, options);
-      Object.assign(call, toOwnCleanUps(task, result), {
-        awaitedAgain: result.awaitedAgain?.flatMap(({ step, kind }) => (kind === undefined ? step : [])) ?? [],
-        notUndone: result.notUndone?.map(({ step }) => step) ?? [],
-      });
-    });
+  /** Retries the task, and answers each refusal with the flag that it names. */
+  async retryAnyway(task: TaskHandle, options: RetryOptions): Promise<Call> {
+    const call = await this.call('retry', task, options);
+    const flag = call.refusal === 'undo_not_run' ? 'force' : 'keep';
+    return call.refusal === undefined || options[flag] ? call : this.retryAnyway(task, { ...options, [flag]: true });
   }
 
   /** Answers a signal step whose signal has its name. */
-  answerStep({ taskId }: TaskHandle, { wait, id }: { readonly wait: string; readonly id: string }): Promise<Call> {
+  answerStep({ taskId }: TaskHandle, { wait, id }: { readonly wait: OpenWait; readonly id: string }): Promise<Call> {
     const workflow = this.reeve.task(taskId);
     return this.#record('answer', workflow, async (call) => {
-      Object.assign(call, { wait });
-      await workflow.sendSignal(wait, null, { wait, id });
+      Object.assign(call, { wait: wait.name });
+      await workflow.sendSignal(wait.name, null, { wait, id });
     });
   }
 
@@ -173,13 +166,10 @@ export class Client {
       const { outcome = 'succeeded' } = runs.at(-1)?.status ?? {};
       const state = ['failed', 'cancelled', 'lost'] as const;
       // Otherwise the filter would select failed descendants without their root.
-      // So would a filter that leaves the root out for its clean-up.
-      const isParent = [...ledger.tasks.values()].some(({ spec }) => spec.parent === root.taskId);
-      const choices = isParent ? [true] : [false, true];
-      for (const includeCleanedUp of outcome === 'succeeded' ? [] : choices) {
-        await tasks.retry({ ...filter, state }, { fresh, upTo, includeOnce: true, includeCleanedUp });
+      for (const flags of outcome === 'succeeded' ? [] : [{}, fresh ? { force: true } : { keep: true }]) {
+        await tasks.retry({ ...filter, state }, { ...flags, fresh, upTo, includeOnce: true });
         if (ledger.tasks.get(root.taskId)?.runs.length === runs.length) continue;
-        return void Object.assign(call, includeCleanedUp ? {} : { cleanUps: [] });
+        return void Object.assign(call, { keeps: 'keep' in flags, givesUpUndos: 'force' in flags });
       }
       throw new SimulationError('not_selected', 'The filter has not selected the task.');
     });
@@ -214,6 +204,7 @@ export class Client {
       await perform(call);
     } catch (error) {
       call.error = codeOf(error) ?? 'unknown';
+      if (call.error === 'retry_refused') call.refusal = (error as { facts: { reason: string } }).facts.reason;
       // `start()` refuses a suspended task.
       const isRefused = method === 'start' && call.error === 'invalid_argument';
       const isLate = method === 'answer' && call.error === 'wait_closed';

@@ -32,7 +32,6 @@ export function loadCheckout(recorder: Recorder) {
       executed: [],
     };
     passes.push(pass);
-    if (isNew && payload.addsStep) await context.step('added', () => null);
     await runStage(context, 'before', pass);
     return pass;
   };

@@ -7,8 +7,6 @@ export const STAGES = ['nothing', 'step', 'sleep', 'signal', 'child', 'backoff']
 export interface Checkout {
   readonly before: (typeof STAGES)[number];
   readonly after: (typeof STAGES)[number];
-  /** Whether the new code also adds a step in front of `before`, without a guard. */
-  readonly addsStep: boolean;
   readonly ms: number;
 }
 

@@ -9,11 +9,9 @@ const STAGE_NUMBERS = [...STAGES.keys()];
 
 /** A durable task that waits before and after the point at which the new code calls `changed()`. */
 export const checkoutStory = story(
-  { before: STAGE_NUMBERS, after: STAGE_NUMBERS.slice(1), ms: [100, 900, 2_600], added: [0, 1] },
-  async (client, { before, after, ms, added }) => {
-    // Directly in front of the call, an added step cannot be told from one that a crash has interrupted.
-    const addsStep = added === 1 && STAGES[before] !== 'nothing';
-    const payload = { before: STAGES[before], after: STAGES[after], ms, addsStep };
+  { before: STAGE_NUMBERS, after: STAGE_NUMBERS.slice(1), ms: [100, 900, 2_600] },
+  async (client, { before, after, ms }) => {
+    const payload = { before: STAGES[before], after: STAGES[after], ms };
     await client.finished(await client.reeve.submit('checkout', payload, { id: newTaskId() }));
   },
 );

@@ -6,7 +6,7 @@ import type { Graph, GraphNode } from './graph-shape.ts';
 const STEP = { kind: 'task', after: [], run: 'succeeded', option: 'none', ms: 20, failingRuns: 0 } as const;
 const UNDO = { ms: 20, failingRuns: 0 } as const;
 
-/** Puts approvals before the payment, before the shipment or before the mail. A retry has to repeat those behind an undone step. */
+/** Puts approvals before the payment, before the shipment or before the mail. A retry asks again behind an undone step, unless it has `keep`. */
 export function addApprovals({ nodes, ...graph }: Graph, random: SeededRandom): Graph {
   const approved = nodes.flatMap((node): readonly GraphNode[] => {
     if (node.name === 'invoice' || !random.happens(node.name === 'card' ? 0.3 : 0.7)) return [node];

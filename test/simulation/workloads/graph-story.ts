@@ -1,7 +1,6 @@
 import { sleep } from '@reeve/base/timers';
-import { newTaskId, type RetryWorkflowOptions, type StepSummary, type TaskHandle } from '@reeve/sdk';
+import { newTaskId, type RetryOptions, type StepSummary, type TaskHandle } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
-import type { Call } from '../history.ts';
 import type { Client } from './client.ts';
 import {
   generateGraph,
@@ -27,7 +26,7 @@ const ANSWER_POLL_MS = 100;
  * - `cancelRun` is cancelled after `cancelMs`. With `force=2`, the retry does not wait for the forced cancellation, but is
  *   repeated until it is accepted.
  * - `freshRun` starts over, and `fromRun` starts from the step at `fromStep`. Two calls at once begin `twiceRun`.
- * - Before `byIdRun`, the task of a failed step is retried by its id. Before `deleteRun`, that of a succeeded step is deleted,
+ * - Before `byIdRun`, the operator tries to retry a failed step alone. Before `deleteRun`, that of a succeeded step is deleted,
  *   with `deleteRaces` during the retry.
  * - `lookMs` reads the states of the steps at that interval, and after each run.
  * - `byFilter` cancels and retries by a tag that the whole family has, and in the end deletes the family.
@@ -54,7 +53,7 @@ export const graphStory = story(
     const isReplayed = shape >= REPLAYED_SHAPES_FROM && shape < UNDO_SHAPES_FROM;
     const holder = isReplayed && (await client.reeve.submit('work', { ms: 1_000 }, { unique: toHeldKey(id) }));
     const workflow = await submit(client, { id, graph, shape, byFilter });
-    const family = { client, graph, workflow, retries: [] };
+    const family = { client, graph, workflow };
     for (let run = 1; run <= RUNS_MAX; run += 1) {
       if (holder && run > 1) await client.finished(holder);
       if (run > 1) await retry(family, { ...params, run });
@@ -77,8 +76,6 @@ interface Family {
   readonly client: Client;
   readonly graph: Graph;
   readonly workflow: TaskHandle;
-  /** The accepted retries by id, and the runs that they began. */
-  readonly retries: (Pick<Call, 'awaitedAgain'> & { readonly run: number })[];
 }
 
 interface Submission {
@@ -108,36 +105,26 @@ async function watch(
   await client.readSteps(workflow);
 }
 
-/**
- * Answers the signal steps of a run. If its retry has freed the ids of a step that waits again, the answer has the id of
- * the first run. A workflow that took it for a duplicate would never finish.
- */
+/** Answers the signal steps of a run. */
 async function approve(
-  { client, graph, workflow, retries }: Family,
+  { client, graph, workflow }: Family,
   { finished, run }: { readonly finished: Promise<unknown>; readonly run: number },
 ): Promise<void> {
   if (graph.nodes.every(({ kind }) => kind !== 'approval')) return;
   const isOver = finished.then(() => true);
   while (!(await Promise.race([isOver, sleep(ANSWER_POLL_MS)]))) {
-    for (const { name: wait, state } of await client.readSteps(workflow)) {
-      if (state !== 'waiting' || graph.nodes.find(({ name }) => name === wait)?.kind !== 'approval') continue;
-      const isNamed = retries.some((one) => one.run === run && one.awaitedAgain?.includes(wait));
-      const isRepeated = isNamed && (await acceptsEarlierIds(workflow, wait));
-      await client.answerStep(workflow, { wait, id: `${wait} ${isRepeated ? 1 : run}` });
+    for (const wait of (await workflow.describe()).waits ?? []) {
+      if (graph.nodes.some(({ name, kind }) => name === wait.name && kind === 'approval'))
+        await client.answerStep(workflow, { wait, id: `${wait.name} ${run}` });
     }
   }
-}
-
-async function acceptsEarlierIds(workflow: TaskHandle, signal: string): Promise<boolean> {
-  const { awaited, discarded } = (await workflow.describe().catch(() => undefined))?.retried ?? {};
-  const [freedIn, discardedIn] = [awaited, discarded].map((runs) => runs?.find((one) => one.signal === signal)?.run);
-  return freedIn !== undefined && freedIn === discardedIn;
 }
 
 async function retry(family: Family, params: Readonly<Record<string, number>>): Promise<void> {
   const { client, graph, workflow } = family;
   const { run = 0, freshRun, fromRun, fromStep = 0, twiceRun, byIdRun, deleteRun, deleteRaces, byFilter } = params;
-  const from = run === fromRun ? graph.nodes.filter((node) => !isWait(node))[fromStep]?.name : undefined;
+  const from =
+    run === fromRun && run !== freshRun ? graph.nodes.filter((node) => !isWait(node))[fromStep]?.name : undefined;
   if (run === byIdRun) await retryFailedStep(family);
   const doomed = run === deleteRun ? await findStepTask(family, 'succeeded') : undefined;
   const deletion = doomed && client.change('delete', doomed);
@@ -146,10 +133,9 @@ async function retry(family: Family, params: Readonly<Record<string, number>>): 
   const isSelected = byFilter === 1 && from === undefined;
   if (isSelected && (await client.changeFamily('retry', workflow, { fresh })).error === undefined) return;
   const calls = run === twiceRun ? 2 : 1;
-  const retryUntilAccepted = async (options: RetryWorkflowOptions) => {
+  const retryUntilAccepted = async (options: RetryOptions) => {
     for (; ; await sleep(2)) {
-      const answers = await Promise.all(Array.from({ length: calls }, () => client.retryWorkflow(workflow, options)));
-      family.retries.push(...answers.flatMap((call) => (call.error === undefined ? { ...call, run } : [])));
+      const answers = await Promise.all(Array.from({ length: calls }, () => client.retryAnyway(workflow, options)));
       const errors = answers.map(({ error }) => error);
       if (errors.some((error) => error !== 'task_not_finished')) return errors;
     }
@@ -161,12 +147,10 @@ async function retry(family: Family, params: Readonly<Record<string, number>>): 
 
 async function retryFailedStep(family: Family): Promise<void> {
   const task = await findStepTask(family, 'failed');
-  if (task === undefined) return;
-  await family.client.call('retry', task);
-  await family.client.finished(task);
+  if (task !== undefined) await family.client.call('retry', task);
 }
 
-/** Leaves out nested workflows and undone steps, whose retry by id needs `fresh`. */
+/** Leaves out nested workflows and undone steps. */
 async function findStepTask(family: Family, wanted: StepSummary['state']): Promise<TaskHandle | undefined> {
   const { client, graph, workflow } = family;
   await client.finished(workflow);

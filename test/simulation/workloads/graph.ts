@@ -3,7 +3,7 @@ import { SeededRandom } from '@reeve/simulator';
 import type { Payload } from '../history.ts';
 import { addBranches } from './graph-branches.ts';
 import { addApprovals, drawPayment } from './graph-payments.ts';
-import { type Graph, type GraphNode, isWait, mayFail, type Read, type Test, toUndoName } from './graph-shape.ts';
+import { type Graph, type GraphNode, isWait, type Read, type Test, toUndoName } from './graph-shape.ts';
 
 export const FAILING_RUNS_MAX = 2;
 const DEPTH_MAX = 2;
@@ -50,9 +50,7 @@ export function generateGraph(shape: number): Graph {
 
 function addUndoSteps(graph: Graph, random: SeededRandom): Graph {
   const nodes = graph.nodes.map((node): GraphNode => {
-    const drawn = { ms: random.pick([1, 20, 150, 150, 2_300]), failingRuns: random.pick([0, 0, 0, 0, 1, 2]) };
-    // A failed undo fails its step without a task. The checkers could not see that such a failure was tolerated.
-    const undo = mayFail(graph, node) || node.failuresMax ? { ...drawn, failingRuns: 0 } : drawn;
+    const undo = { ms: random.pick([1, 20, 150, 150, 2_300]), failingRuns: random.pick([0, 0, 0, 0, 1, 2]) };
     const nested = { ...node, ...(node.inner && { inner: addUndoSteps(node.inner, random) }) };
     return !isWait(node) && random.happens(0.6) ? { ...withoutUnique(nested), undo } : nested;
   });

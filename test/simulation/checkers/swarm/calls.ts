@@ -1,10 +1,10 @@
 /* What each call of a context may return, and when: steps and their policies, sleeps, signals and children. */
 import { isDeepStrictEqual } from 'node:util';
+import { parseChildEntryName } from '@reeve/tasks/journal';
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
 import { findHeldUntilMs } from './blockers.ts';
-import { mayKeepStepFailure } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
@@ -24,7 +24,11 @@ import {
   type Finding,
   findCancellation,
   findPeriod,
+  findPreviousRun,
+  findRetry,
   listPassesOfWork,
+  listUndos,
+  outlastsError,
   type Subject,
 } from './subject.ts';
 import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
@@ -47,13 +51,18 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
     const held = findPeriod(pass, subject);
     // A pass that is about to end waits for its running steps, and settles nothing more.
     const deferred = pass.executions.filter(({ outcome }) => outcome === 'deferred').map(({ end }) => timeOf(end));
-    const openMs = Math.min(held.to, ...deferred);
+    const fatal = listUndos([pass]).filter((undo) => hasFailedForGood(undo, subject));
+    const openMs = Math.min(held.to, ...deferred, ...fatal.map(findEndMs));
     const activeMs = Math.min(openMs, timeOf(pass.abort), cancelled.from);
     for (const call of pass.calls.filter(({ kind }) => kind !== 'decision')) {
       // The retry of a step may follow a suspension, which is held back while the abandoned try keeps the task's limits.
       const tries = pass.executions.filter(({ name, abort }) => name === call.name && abort !== undefined);
       const heldMs = tries.map((one) => findHeldUntilMs(one, subject, evidence));
-      const dueMs = Math.max(findSettleMs(call, caller), ...heldMs) + pauseMs;
+      // Outcomes keep their order, so those behind a failure wait for its undo too.
+      const undone = pass.calls.filter(
+        (other) => positionOf(other.end) <= positionOf(call.end) && isBeingUndone(other, caller),
+      );
+      const dueMs = Math.max(...[call, ...undone].map((one) => findSettleMs(one, caller)), ...heldMs) + pauseMs;
       if (evidence.calm.isLate(dueMs, Math.min(timeOf(call.end), call.isCleanUp ? openMs : activeMs)))
         yield ['call-late', `${call.kind} ${call.name} was still waiting long after ${formatMs(dueMs)}`];
       if (call.end !== undefined && timeOf(call.end) <= held.to) yield* checkSettled(call, caller);
@@ -67,6 +76,7 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
         overlap({ from: execution.start.atMs, to: findHeldUntilMs(execution, subject, evidence) }, window),
       ) ||
       pass.calls.some(({ end }) => overlap({ from: timeOf(end), to: timeOf(end) }, window)) ||
+      isWaitingForSlot(window, caller) ||
       awaited.some(({ to }) => overlap({ from: to, to }, window)) ||
       [...evidence.signals, ...evidence.answers].some(
         ({ taskId, start }) => taskId === pass.taskId && overlap({ from: start.atMs, to: start.atMs }, window),
@@ -78,6 +88,30 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
   if (subject.kind === 'durable') yield* checkSignalOrder(subject, evidence);
 }
 
+/** A pass that has lent its slot during a wait starts its next step only when it has one again. */
+function isWaitingForSlot(window: Period, { subject, evidence, pass }: Caller): boolean {
+  const isBeside = (other: Subject) =>
+    other !== subject && other.assignments.some((one) => one.worker === pass.process && overlap(one, window));
+  const isDue = ({ kind, name, start }: ContextCall) =>
+    kind === 'step' &&
+    overlap({ from: start.atMs, to: pass.executions.find((one) => one.name === name)?.start.atMs ?? 0 }, window);
+  return pass.calls.some(isDue) && evidence.subjects.filter(isBeside).length >= evidence.slots;
+}
+
+function hasFailedForGood(execution: Execution, subject: Subject): boolean {
+  const { instruction, step } = execution;
+  return (
+    hasFailed(execution) &&
+    (Boolean(instruction.args.permanent) || step?.attempt === toPolicy(subject, instruction).attempts)
+  );
+}
+
+function isBeingUndone({ name }: ContextCall, { subject }: Caller): boolean {
+  return listUndos(subject.passes).some(
+    ({ undoes }) => undoes?.step === name || `${parseChildEntryName(undoes?.step ?? '')}.`.startsWith(`${name}.`),
+  );
+}
+
 function* checkSettled(call: ContextCall, caller: Caller): Generator<Finding> {
   const { kind, name, error, instruction } = call;
   const { subject, evidence, pass } = caller;
@@ -85,6 +119,7 @@ function* checkSettled(call: ContextCall, caller: Caller): Generator<Finding> {
     const isAbandoned = subject.kind === 'plain' && pass.abort !== undefined;
     if (
       !isAbandoned &&
+      !outlastsError(call, pass) &&
       timeOf(call.end) < findCancellation(subject, evidence).from - CLOCK_ERROR_MS &&
       !isReplaced(subject)
     )
@@ -117,14 +152,17 @@ function* checkStepFailure(
   const before = listPassesOfWork(subject, evidence)
     .flatMap(({ executions }) => executions)
     .filter((one) => one.name === name && one.start.atMs < subject.from && hasFailed(one));
-  // A manual retry keeps a failure that the handler has built on. The run in which it occurred has checked it.
+  // A manual retry may keep a failure that the handler has caught. The run in which it occurred has checked it.
   const final = subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= timeOf(end));
-  // The retry rewrites the entry of a failure that was undone.
+  // A retry with `keep` rewrites the entry.
   const original = subject.journal.find(
     ({ entry }) => entry.name === name && entry.state === 'failed' && entry.finishedAt === final?.entry.finishedAt,
   );
   const isKept = final?.entry.state === 'failed' && (original ?? final).commit.atMs < subject.from;
-  if (isKept && mayKeepStepFailure(name, subject, evidence)) return;
+  const isNamed = isDeepStrictEqual(findPreviousRun(subject, evidence)?.passes.at(-1)?.error, error);
+  const mustReopen =
+    findRetry(subject)?.repeatsCaught || (isNamed && evidence.calm.covers({ from: 0, to: subject.from }));
+  if (isKept && !mustReopen) return;
   const { attempts } = toPolicy(subject, instruction);
   const isPermanent = instruction.args.permanent && failures.some(({ outcome }) => outcome === 'failed');
   if (failures.length === 0 || (failures.length + before.length < attempts && !isPermanent))
@@ -151,7 +189,9 @@ function* checkWait(call: ContextCall, caller: Caller): Generator<Finding> {
     yield ['wait-early', `${kind} ${name} ended ${formatMs(dueMs - timeOf(call.end))} early`];
   // A manual retry may keep a timeout. The run in which it occurred has checked it.
   const final = subject.journal.findLast(({ entry, commit }) => entry.name === name && commit.atMs <= timeOf(call.end));
-  if (final?.entry.state === 'succeeded' && final.commit.atMs < subject.from) return;
+  const isSame = ({ entry }: Subject['journal'][number]) =>
+    entry.name === name && entry.finishedAt === final?.entry.finishedAt;
+  if (final?.entry.state === 'succeeded' && timeOf(subject.journal.find(isSame)?.commit) < subject.from) return;
   if (
     kind === 'signal' &&
     findPendingSignalMs(call, caller) < Math.min(dueMs, findClosedMs(call), findRivalMs(call, caller)) - SLACK_MS

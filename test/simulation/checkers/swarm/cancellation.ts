@@ -12,6 +12,8 @@ import {
   findLimitMs,
   findPeriod,
   listPassesOfWork,
+  listUndos,
+  outlastsError,
   type Subject,
 } from './subject.ts';
 import { CLOCK_ERROR_MS, formatMs, NEVER, overlap, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
@@ -51,7 +53,9 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
     yield ['outcome', 'succeeded beyond a limit'];
   if (isAtLimit && findLimitMs(subject) === NEVER) yield ['outcome', 'failed with step_limit within its limits'];
   if (kind === 'durable' && (run.status?.outcome === 'cancelled' || isAtLimit)) yield* checkCleanUp(subject, evidence);
-  const wasSeen = passes.some((pass) => pass.calls.some(({ error }) => error?.code === 'aborted'));
+  const wasSeen = passes.some((pass) =>
+    pass.calls.some((call) => call.error?.code === 'aborted' && !outlastsError(call, pass)),
+  );
   if (
     kind === 'durable' &&
     wasSeen &&
@@ -60,6 +64,8 @@ export function* checkCancellation(subject: Subject, evidence: Evidence): Genera
     !['cancelled', 'lost'].includes(run.status.outcome)
   )
     yield ['outcome', `saw its cancellation, and ended as ${run.status.outcome}`];
+  yield* checkRefusedSteps(subject, evidence);
+  yield* checkLateCancellation(subject, evidence);
   yield* checkStartDeadline(subject, evidence);
   yield* checkTimeouts(subject, evidence);
   if (!evidence.calm.covers(subject)) return;
@@ -149,12 +155,15 @@ function isUndoing(
   evidence: Evidence,
 ): boolean {
   const waits = listWaits(subject, evidence).filter(({ cause }) => cause === 'undo');
-  const isWorking = ({ executions, fence }: Pass) =>
-    executions.some((one) => {
-      const { to } = findPeriod({ start: one.start, fence }, subject);
+  const isWorking = (pass: Pass) =>
+    (pass.isUndoing ? pass.executions : listUndos([pass])).some((one) => {
+      const { to } = findPeriod({ start: one.start, fence: pass.fence }, subject);
       return overlap({ from: one.start.atMs, to: hasFailed(one) ? to : findEndMs(one) }, window);
     });
-  return subject.undoPasses.some(isWorking) || waits.some(({ from, due }) => overlap({ from, to: due.to }, window));
+  return (
+    [...subject.passes, ...subject.undoPasses].some(isWorking) ||
+    waits.some(({ from, due }) => overlap({ from, to: due.to }, window))
+  );
 }
 
 /** A worker may take a lent slot back just as the primary fills it. The task then waits there until it is handed back. */
@@ -203,6 +212,40 @@ function* checkCleanUp(subject: Subject, evidence: Evidence): Generator<Finding>
   if (open?.some(({ name }) => status?.error?.message.includes(`"${name}"`))) return;
   const message = `${open?.[0] ? `step ${open[0].name}` : 'the clean-up'} did not complete, and the error is "${status?.error?.message}"`;
   yield ['clean-up', message];
+}
+
+/** A cancellation is permanent: a later step without protection does not run, and the task's error says so. */
+function* checkRefusedSteps(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const { passes, run } = subject;
+  for (const pass of passes) {
+    for (const { name, end } of pass.calls.filter(({ isDoomed }) => isDoomed)) {
+      if (pass.executions.some((one) => one.name === name))
+        yield ['clean-up', `step ${name} ran after the cancellation`];
+      const isLast = pass === passes.at(-1) && end !== undefined && run.status?.outcome === 'cancelled';
+      if (
+        isLast &&
+        findForcedMs(subject, evidence) === NEVER &&
+        evidence.calm.covers(subject) &&
+        !run.status?.error?.undoFailed
+      )
+        yield ['clean-up', `step ${name} was refused, and the error is "${run.status?.error?.message}"`];
+    }
+  }
+}
+
+/** A cancellation that has interrupted nothing does not change the outcome. One that has does. */
+function* checkLateCancellation(subject: Subject, evidence: Evidence): Generator<Finding> {
+  const last = subject.passes.at(-1);
+  if (subject.kind !== 'durable' || last?.end === undefined || last.error !== undefined || last.abort !== undefined)
+    return;
+  const isUntouched = last.calls.every(({ kind, end, error }) =>
+    end === undefined ? kind !== 'step' : error?.code !== 'aborted',
+  );
+  const isOwner = findPeriod(last, subject).to === timeOf(last.end) && evidence.calm.covers(subject);
+  const isForced = findForcedMs(subject, evidence) < NEVER;
+  const hasFailedStep = last.calls.some(({ isForked, error }) => isForked && error !== undefined);
+  if (isUntouched && isOwner && !isForced && !hasFailedStep && subject.run.status?.outcome === 'cancelled')
+    yield ['cancelled-late', 'completed all its work, and ended as cancelled'];
 }
 
 function* checkStartDeadline(subject: Subject, evidence: Evidence): Generator<Finding> {

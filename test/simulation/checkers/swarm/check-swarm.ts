@@ -3,7 +3,6 @@ import { checkAnswers } from './answers.ts';
 import { checkContextCalls } from './calls.ts';
 import { checkCancellation } from './cancellation.ts';
 import { checkChildUndos } from './child-undos.ts';
-import { checkCompensation } from './compensation.ts';
 import { checkDeduplication, checkSubmission } from './deduplication.ts';
 import { checkFamily } from './families.ts';
 import { checkOutcome } from './outcomes.ts';
@@ -14,6 +13,7 @@ import { checkPayload, checkStepRecords } from './step-records.ts';
 import { checkStreams } from './streams.ts';
 import type { Evidence } from './subject.ts';
 import { checkSuspensions } from './suspensions.ts';
+import { checkUndos } from './undos.ts';
 
 const CHECKS = [
   checkReplay,
@@ -22,7 +22,7 @@ const CHECKS = [
   checkContextCalls,
   checkAnswers,
   checkCancellation,
-  checkCompensation,
+  checkUndos,
   checkChildUndos,
   checkOutcome,
   checkStarts,

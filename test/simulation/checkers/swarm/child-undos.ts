@@ -1,8 +1,8 @@
-/* The `undo` of a child: it reverses each success of a run that ends badly, once, and no retry builds on that success. */
-import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
+/* The `undo` of a child: it reverses the child's work if the child fails or its parent ends badly, and no retry builds on that work. */
+import { parseChildEntryName } from '@reeve/tasks/journal';
 import type { Execution } from '../../swarm/observations.ts';
 import { type Evidence, type Finding, findForcedMs, listUndos, type Subject } from './subject.ts';
-import { NEVER, timeOf } from './timing.ts';
+import { NEVER, positionOf, timeOf } from './timing.ts';
 
 export function* checkChildUndos(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind !== 'durable') return;
@@ -12,26 +12,36 @@ export function* checkChildUndos(subject: Subject, evidence: Evidence): Generato
     job.hasUndo && runs.includes(parent as Subject) && from <= subject.to;
   // The latest run of each task.
   const children = [...new Map(evidence.subjects.filter(isOwn).map((child) => [child.task, child])).values()];
-  const earlier = runs.filter((run) => run !== subject);
-  for (const { undoes, start } of listUndos(subject.undoPasses)) {
-    const child = children.findLast(({ job }) => toChildEntryName(job.name) === undoes?.step);
+  const undos = listUndos(runs.flatMap(({ passes, undoPasses }) => [...passes, ...undoPasses]));
+  for (const { undoes, start } of listUndos([...subject.passes, ...subject.undoPasses])) {
+    if (undoes === undefined || parseChildEntryName(undoes.step) === undefined) continue;
+    const child = evidence.subjects.findLast(({ task, from }) => task.id === undoes.stepKey && from < start.atMs);
     const { outcome, result } = child?.run.status ?? {};
-    if (child !== undefined && (outcome !== 'succeeded' || result !== undoes?.value || start.atMs < child.to))
+    if (child === undefined || result !== undoes.value || start.atMs < child.to)
       yield [
         'undo-value',
-        `the undo of ${undoes?.step} got ${undoes?.value}, and the child is ${outcome} with ${result}`,
+        `the undo of ${undoes.step} got ${undoes.value}, and the child is ${outcome} with ${result}`,
       ];
+    if (outcome === 'succeeded' && listUndos(subject.passes).some((one) => one.undoes === undoes))
+      yield ['undo-early', `the child ${undoes.stepKey} was undone while its parent ran, although it had succeeded`];
   }
   for (const child of children) {
     const { id } = child.task;
+    const undone = undos.find(({ undoes, outcome }) => undoes?.stepKey === id && outcome === 'succeeded');
     const successor = children.find(({ job, from }) => job.name === child.job.name && from > child.from);
-    if (earlier.some((run) => hasUndone(run, child))) {
-      if (evidence.submissions.some(({ pass, taskId }) => taskId === id && subject.passes.some((own) => own === pass)))
-        yield ['undone-result', `a retry got the child ${id}, which was undone`];
-      if (listUndosOf(subject, child).length > 0) yield ['undo-repeated', `the child ${id} was undone again`];
-    } else if (successor !== undefined)
+    const failure = subject.passes.flatMap(({ calls }) => calls).find(({ error }) => error?.cause === id);
+    if (
+      failure !== undefined &&
+      hasLeftWork(child) &&
+      child.to <= timeOf(failure.end) &&
+      positionOf(undone?.end) > positionOf(failure.end)
+    )
+      yield ['undo-missed', `the handler saw the failure of the child ${id} before its undo had succeeded`];
+    if (undone !== undefined && child.from > undone.start.atMs)
+      yield ['undone-key', `the child ${id} resumed after its undo`];
+    if (successor !== undefined && timeOf(undone?.end) > successor.from)
       yield ['child-repeated', `submitted ${successor.task.id}, although the child ${id} was not undone`];
-    else yield* checkEnd(subject, child, evidence);
+    if (timeOf(undone?.end) > subject.to) yield* checkEnd(subject, child, evidence);
   }
 }
 
@@ -57,40 +67,25 @@ function* checkAwaitedFailures(subject: Subject, evidence: Evidence): Generator<
   }
 }
 
-/** A run that fails or is cancelled outlasts the child, and either undoes its success or says that it has not. */
+/** A run that fails or is cancelled outlasts the child, and either undoes its work or says that it has not. */
 function* checkEnd(subject: Subject, child: Subject, evidence: Evidence): Generator<Finding> {
   if (!endsWithoutFailedUndo(subject, evidence)) return;
   const { outcome } = subject.run.status ?? {};
   const { id } = child.task;
-  const { status } = child.run;
   if (child.to > subject.to) yield ['undo-missed', `ended as ${outcome} before its child ${id}`];
-  else if (status?.outcome === 'succeeded' && !hasUndone(subject, child))
-    yield ['undo-missed', `ended as ${outcome} without undoing its child ${id}`];
-  else if (status?.error?.undoFailed) yield ['undo-missed', `hides the failed undo in its child ${id}`];
-  if (hasInterruptedWork(child, subject.to))
-    yield ['undo-missed', `does not name its child ${id}, in which a task was cancelled after its work`];
+  else if (hasLeftWork(child)) yield ['undo-missed', `ended as ${outcome} without undoing its child ${id}`];
+  else if (child.run.status?.error?.undoFailed) yield ['undo-missed', `hides the failed undo in its child ${id}`];
 }
 
-/** Whether the run, or one below it at any depth, has had its effect without a result. A success answers for what is below it. */
-function hasInterruptedWork({ kind, run, passes, children, to }: Subject, untilMs: number): boolean {
-  const { outcome = 'succeeded' } = run.status ?? {};
-  if (outcome === 'succeeded' || to > untilMs) return false;
-  if (kind !== 'plain') return children.some((child) => hasInterruptedWork(child, to));
-  return outcome === 'cancelled' && passes.some(({ end, error }) => end !== undefined && error === undefined);
-}
-
-/** The result of a generated task differs from that of every other. */
-function listUndosOf(run: Subject, { job, run: { status } }: Subject): readonly Execution[] {
-  return listUndos(run.undoPasses).filter(
-    ({ undoes }) => undoes?.step === toChildEntryName(job.name) && undoes.value === status?.result,
+/** Whether the run, or one below it at any depth, has had an effect that no undo of its own covers. */
+function hasLeftWork({ kind, run, passes, children, to }: Subject): boolean {
+  if (run.status?.outcome === 'succeeded' || (kind === 'plain' && passes.length > 0)) return true;
+  const executions = passes.flatMap((pass) => pass.executions);
+  const isRecorded = ({ name }: Execution) =>
+    run.status?.outcome === 'failed' &&
+    passes.some(({ calls }) => calls.some((call) => call.name === name && call.end));
+  return (
+    executions.some((one) => one.step && !one.undoes && !one.instruction.args.undo && isRecorded(one)) ||
+    children.some((child) => !child.job.hasUndo && child.to <= to && hasLeftWork(child))
   );
-}
-
-function hasUndone(run: Subject, child: Subject): boolean {
-  const name = toUndoName(toChildEntryName(child.job.name));
-  const isRecorded = run.journal.some(
-    ({ entry, commit }) =>
-      entry.name === name && entry.state === 'succeeded' && run.from <= commit.atMs && commit.atMs <= run.to,
-  );
-  return isRecorded && listUndosOf(run, child).some(({ outcome }) => outcome === 'succeeded');
 }

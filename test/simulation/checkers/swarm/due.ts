@@ -1,5 +1,5 @@
 /* The reference model of time: when a call of a handler can settle, and when a waiting task is due. */
-import { toChildEntryName } from '@reeve/tasks/journal';
+import { toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS } from '@reeve/tasks/task';
 import { GRACE_MS } from '../../settings.ts';
 import { toSignalNames, toSignalTimeoutMs } from '../../swarm/interpreter.ts';
@@ -13,6 +13,7 @@ import {
   findDueTime,
   findPeriod,
   findStartedMs,
+  listPassesOfWork,
   listUndos,
   type Subject,
 } from './subject.ts';
@@ -60,35 +61,9 @@ export function findEndMs({ end, abort }: Execution): number {
 
 const isReopenedWait = ({ entry }: JournalWrite) => entry.kind === 'signal' && entry.signals === undefined;
 
-/** A retry runs failed steps and refused submits again, and so may take another branch. Each pass then waits once for the calls of the old one. */
-export function findReplayPauseMs(
-  { identity, from, journal, passes: own }: Subject,
-  { subjects, submissions }: Evidence,
-): number {
-  const earlier = subjects.filter((other) => other.identity === identity && other.from < from);
-  const isNumbered = ({ entry }: JournalWrite) => entry.order !== undefined || /^reeve:order \d/.test(entry.name);
-  const hasGoneOn = ({ passes, journal, to }: Subject) => {
-    const failures = passes.flatMap(({ calls }) => calls).filter(({ error }) => error !== undefined);
-    const rejections = submissions.filter(({ pass }) => pass && passes.includes(pass)).map(({ rejected }) => rejected);
-    const failedAt = Math.min(NEVER, ...[...failures.map(({ end }) => end), ...rejections].map(positionOf));
-    return (
-      journal.some(
-        (write) =>
-          write.entry.state === 'succeeded' &&
-          isNumbered(write) &&
-          write.commit.position > failedAt &&
-          write.commit.atMs <= to,
-      ) ||
-      passes.some(({ calls }) =>
-        calls.some(({ kind, end, error }) => kind !== 'decision' && !error && end && end.position > failedAt),
-      )
-    );
-  };
-  // So does an automatic retry that leaves a clean-up behind, and any later run, in whose journal that clean-up comes too early.
-  const leavesCleanUp = hasLeftCleanUp(own) || hasLeftCleanUp(earlier.flatMap(({ passes }) => passes));
-  // So does a retry that reopens a timeout which it had kept.
-  const reopensWait = journal.some((write) => write.commit.atMs >= from && isReopenedWait(write));
-  return leavesCleanUp || reopensWait || earlier.some(hasGoneOn) ? REPLAY_PAUSE_MS : 0;
+/** A pass that gets past an error outside steps waits once for the recorded calls of its `catch` block. */
+export function findReplayPauseMs(subject: Subject, evidence: Evidence): number {
+  return hasLeftCleanUp(listPassesOfWork(subject, evidence)) ? REPLAY_PAUSE_MS : 0;
 }
 
 function hasLeftCleanUp(passes: Subject['passes']): boolean {
@@ -123,7 +98,7 @@ export function listWaits(subject: Subject, evidence: Evidence): readonly Wait[]
     const period = { from: assignments[i]?.to ?? NEVER, to: assignments[i + 1]?.from ?? subject.to };
     if (period.from >= period.to) continue;
     const write = run.retryWrites.find(({ commit }) => commit === claim.to);
-    const pass = subject.passes.findLast(({ fence }) => claim.fences.includes(fence));
+    const pass = [...subject.undoPasses, ...subject.passes].findLast(({ fence }) => claim.fences.includes(fence));
     waits.push({ ...period, ...explainWait({ subject, evidence, pass, atMs: period.from }, write, waits) });
   }
   waitsBySubject.set(subject, waits);
@@ -145,7 +120,7 @@ function explainWait(
 ): Pick<Wait, 'cause' | 'due'> {
   const { subject, pass, atMs } = ended;
   const code = write?.lastError?.code;
-  if (atMs >= subject.undoFrom && write !== undefined)
+  if ((atMs >= subject.undoFrom || pass?.isUndoing) && write !== undefined)
     return { cause: 'undo', due: { from: atMs, to: findUndoDueMs(ended) } };
   if (write?.suspended !== undefined) return { cause: 'suspension', due: { from: atMs, to: findWakeMs(ended) } };
   if (code === undefined || code === 'worker_lost' || code === 'worker_stopped')
@@ -161,7 +136,8 @@ function explainWait(
   // A handler that has thrown has failed, even if a step defers: that ends the attempt only with the last step.
   const hasThrown = pass?.error !== undefined && pass.error.code !== 'deferred';
   const isFailure = hasThrown && findCancellation(subject, ended.evidence).from > timeOf(pass.end);
-  const failedAt = isFailure ? positionOf(pass.end) : NEVER;
+  // After its final error, a handler waits for its other branches, and one of those may still defer the task.
+  const failedAt = isFailure && code !== 'deferred' ? positionOf(pass.end) : NEVER;
   // A step ends only when its chunks are stored, and the handler can throw meanwhile.
   const isOvertaken = ({ instruction, end }: Execution) =>
     isFailure && code === 'handler_failed' && instruction.args.chunks && timeOf(pass.end) - timeOf(end) < SLACK_MS;
@@ -189,7 +165,6 @@ function explainWait(
 /** The undo begins at once. After that, the task waits only for a child with an undo, or for the backoff or deferral of an undo. */
 function findUndoDueMs({ subject, evidence, atMs }: Ended): number {
   const last = listUndos(subject.undoPasses).findLast(({ start }) => start.atMs <= atMs);
-  const step = subject.undoPasses.flatMap(({ calls }) => calls).find(({ name }) => name === last?.undoes?.step);
   if (last?.outcome === 'deferred') return atMs + (last.instruction.args.deferMs ?? 1);
   const children = evidence.subjects.filter(
     ({ job, parent, from }) => job.hasUndo && parent?.identity === subject.identity && from <= atMs,
@@ -197,9 +172,7 @@ function findUndoDueMs({ subject, evidence, atMs }: Ended): number {
   const hasBegun = subject.undoPasses.some(({ start }) => start.atMs <= atMs);
   const idleMs = Math.max(atMs, ...(hasBegun ? children : []).map(({ to }) => to));
   if (last === undefined || !hasFailed(last)) return idleMs;
-  const child = children.find(({ job }) => toChildEntryName(job.name) === last.undoes?.step)?.job.args;
-  const args = { stepBackoffMs: child?.backoffMs, stepBackoffMaxMs: child?.backoffMaxMs } as Instruction['args'];
-  const policy = toPolicy(subject, child === undefined ? step?.instruction : { op: 'step', args, body: [] });
+  const policy = toPolicy(subject, last.instruction);
   return Math.max(idleMs, findEndMs(last) + toBackoff(policy, last.step?.attempt ?? 1).to);
 }
 
@@ -230,8 +203,14 @@ export function findSettleMs(call: ContextCall, caller: Caller): number {
   const { kind, instruction, start, taskIds = [] } = call;
   const finishMs = (taskId: string) =>
     caller.evidence.subjects.findLast(({ task, from }) => task.id === taskId && from <= start.atMs)?.to ?? NEVER;
-  if (kind === 'result') return Math.max(start.atMs, ...taskIds.map(finishMs));
-  if (kind === 'step') return Math.max(start.atMs, findStepDueMs(call, caller));
+  // The undo of a failure runs before the handler sees that failure.
+  const keys = caller.evidence.submissions.flatMap(({ taskId = '', job }) =>
+    taskIds.includes(taskId) ? job.name : [],
+  );
+  const names =
+    kind === 'step' ? [call.name, toUndoName(call.name)] : keys.map((key) => toUndoName(toChildEntryName(key)));
+  const dueMs = names.map((name) => findStepDueMs(name, caller));
+  if (kind === 'result' || kind === 'step') return Math.max(start.atMs, ...dueMs, ...taskIds.map(finishMs));
   const durationMs = kind === 'sleep' ? (instruction.args.ms ?? 0) : (toSignalTimeoutMs(instruction) ?? NEVER);
   const signalMs = kind === 'signal' ? findPendingSignalMs(call, caller) : NEVER;
   const takenMs = findClosedMs(call) < Math.max(start.atMs, signalMs) + SLACK_MS ? NEVER : signalMs;
@@ -239,8 +218,8 @@ export function findSettleMs(call: ContextCall, caller: Caller): number {
 }
 
 /** When a signal wait lost a race. From then on it need not take a signal, but still times out. */
-export function findClosedMs({ kind, races = [] }: ContextCall): number {
-  return kind === 'signal' ? Math.min(NEVER, ...races.map(({ end }) => timeOf(end))) : NEVER;
+export function findClosedMs({ kind, closedBy }: ContextCall): number {
+  return kind === 'signal' ? timeOf(closedBy?.end) : NEVER;
 }
 
 /** When the wait began at the latest: when it was first recorded. */
@@ -277,11 +256,12 @@ export function findPendingSignalMs({ name, instruction }: ContextCall, { subjec
   return Math.min(NEVER, ...pending.map(({ accepted }) => timeOf(accepted)));
 }
 
-function findStepDueMs({ name, instruction }: ContextCall, { subject, evidence, pass }: Caller): number {
+function findStepDueMs(name: string, { subject, evidence, pass }: Caller): number {
   const passes = evidence.subjects.flatMap((other) => (other.identity === subject.identity ? other.passes : []));
   const executions = passes.flatMap((other) => (other.fence <= pass.fence ? other.executions : []));
   const last = executions.findLast((execution) => execution.name === name);
   if (last === undefined) return 0;
+  const { instruction } = last;
   const isOwn = pass.executions.includes(last);
   const endMs = isOwn ? findEndMs(last) : Math.min(findEndMs(last), pass.start.atMs);
   const policy = toPolicy(subject, instruction);

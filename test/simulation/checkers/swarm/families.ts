@@ -1,13 +1,20 @@
 /* Parents and their children: shards, broadcasts, retries and retention. */
 import type { HostResults } from '@reeve/sdk';
-import { hasUndoneStep, mayKeepChildFailure, repeatsCaught } from './compensation.ts';
 import { isDeadlocked } from './deadlocks.ts';
-import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
-import { formatMs, NEVER, overlap, type Period, SLACK_MS, timeOf } from './timing.ts';
+import {
+  type Evidence,
+  type Finding,
+  findCancellation,
+  findPreviousRun,
+  findRetry,
+  listUndos,
+  type Subject,
+} from './subject.ts';
+import { formatMs, NEVER, overlap, type Period, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Finding> {
   if (subject.kind === 'fan-out') yield* checkFanOut(subject, evidence);
-  if (subject.kind === 'durable' && subject.run.isRetry) yield* checkChildrenRetried(subject, evidence);
+  if (subject.kind !== 'fan-out' && subject.run.isRetry) yield* checkChildrenRetried(subject, evidence);
   if (subject.kind === 'fan-out' && !subject.run.isRetry) yield* checkFanOutPace(subject, evidence);
   if (subject.run === subject.task.runs[0]) yield* checkRefusedRetries(subject, evidence);
   if (subject.run.isRetry) yield* checkChildrenRenewed(subject, evidence);
@@ -22,7 +29,9 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     yield ['fan-out', 'has another priority than the whole'];
   const previous = evidence.subjects.findLast((other) => other.task === task && other.from < subject.from);
   if (previous === undefined || !run.isRetry || part !== undefined) return;
-  if (!job.isAttached && !job.hasUndo) yield ['child-revived', 'was retried with its parent, although it is detached'];
+  const isDetached = parent.kind === 'durable' && !job.isAttached && !job.hasUndo;
+  if (isDetached && !mayReopenDetached(previous, parent, evidence))
+    yield ['child-revived', 'was retried with its parent, although it is detached'];
   if (previous.parent?.identity !== parent.identity)
     yield ['child-revived', 'was retried with its parent, although a fresh retry had discarded it'];
   const { outcome, error } = previous.run.status ?? {};
@@ -32,54 +41,53 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     parent.to > previous.to &&
     !previous.args.deadlineMs &&
     previous.calls.every(({ method, isByParent }) => method !== 'cancel' || isByParent);
-  if (outcome === 'succeeded' || error?.code === 'replaced' || (outcome === 'cancelled' && isByHandler && isAlone))
+  if (
+    outcome === 'succeeded' ||
+    error?.code === 'replaced' ||
+    (outcome === 'cancelled' && isByHandler && isAlone && !mayReopenDetached(previous, parent, evidence))
+  )
     yield ['child-revived', `was retried with its parent after it had ended as ${error?.code ?? outcome}`];
 }
 
-/**
- * Before a retried task gets a worker, the children that had failed, or that its cancellation has ended, are retried too. After
- * an undo, each is retried while the handler submits it, and no sooner. So is a detached child that has an undo.
- */
+/** Whether the operator has asked for caught failures, or the parent's error has named the child's. */
+function mayReopenDetached(child: Subject, parent: Subject, evidence: Evidence): boolean {
+  const { error } = findPreviousRun(parent, evidence)?.passes.at(-1) ?? {};
+  return parent.kind === 'plain' || findRetry(parent)?.repeatsCaught === true || error?.cause === child.task.id;
+}
+
+/** A retry resumes the children whose failure has ended the last run, or that its end has stopped. One behind an undone step waits for its submit. */
 function* checkChildrenRetried(subject: Subject, evidence: Evidence): Generator<Finding> {
-  const earlier = evidence.subjects.filter(({ from }) => from < subject.from);
-  // A retry that expired or was cancelled before it got a worker has left the children to the next.
-  const previous = earlier.findLast(({ task, assignments }) => task === subject.task && assignments.length > 0);
-  const [assignment] = subject.assignments;
-  if (previous?.identity !== subject.identity || assignment === undefined) return;
-  for (const child of previous.children.filter(
-    ({ job, from }) => (job.isAttached || job.hasUndo) && from <= previous.to,
-  )) {
-    const submits = evidence.submissions.filter(
-      ({ pass, job }) => pass !== undefined && subject.passes.includes(pass) && job.name === child.job.name,
-    );
-    const removedMs = timeOf(child.run.removed);
-    const waitsForSubmit = hasUndoneStep(previous) || !child.job.isAttached;
-    const isByPrimary = child.run.removed !== undefined && evidence.masters.has(child.run.removed.session);
-    const isRetried = child.task.runs[child.task.runs.indexOf(child.run) + 1]?.isRetry === true;
-    if (
-      waitsForSubmit &&
-      isRetried &&
-      isByPrimary &&
-      subject.from <= removedMs &&
-      removedMs < Math.min(subject.to, timeOf(submits[0]?.start))
-    )
-      yield ['child-early', `its child ${child.task.id} was retried before the handler had submitted it again`];
-    const dueMs = waitsForSubmit
-      ? timeOf(submits.find(({ taskId }) => taskId === child.task.id)?.end)
-      : assignment.from;
-    if (child.task.isDeleted || removedMs <= dueMs) continue;
-    const { outcome = '', cancellation } = child.run.status ?? {};
+  const previous = findPreviousRun(subject, evidence);
+  const final = previous?.passes.at(-1);
+  if (previous === undefined || final === undefined) return;
+  const undone = listUndos(previous.undoPasses).map(({ undoes }) => undoes?.step);
+  const cut = Math.min(
+    ...final.calls.map(({ name, value, end }) => (value && undone.includes(name) ? positionOf(end) : NEVER)),
+  );
+  for (const child of previous.children.filter(({ part }) => part === undefined)) {
+    const { task, job, run } = child;
+    const findSubmit = (passes: Subject['passes']) =>
+      evidence.submissions.find((one) => one.pass && passes.includes(one.pass) && one.job.name === job.name);
+    const next = task.runs[task.runs.indexOf(run) + 1];
+    const isEarly =
+      next?.isRetry &&
+      next.start.atMs >= subject.from &&
+      next.start.atMs < Math.min(subject.to, timeOf(findSubmit(subject.passes)?.start));
+    if (isEarly && cut < (findSubmit([final])?.start.position ?? 0))
+      yield ['child-early', `its child ${task.id} was retried before the handler had submitted it again`];
+    const seen = subject.passes.flatMap(({ calls }) => calls).find(({ error }) => error?.cause === task.id);
+    if (seen === undefined || positionOf(next?.start) < positionOf(seen.end) || task.isDeleted) continue;
+    const { outcome, cancellation, error } = run.status ?? {};
     const isWithParent =
       previous.run.status?.outcome === 'cancelled' && cancellation?.reason?.includes(subject.task.id);
-    // `checkCompensation` requires that of a child whose failure the handler has caught and built on.
-    if (!repeatsCaught(subject) && mayKeepChildFailure(child, previous, evidence)) continue;
-    // A child keeps its failure if its deduplication key is taken only after the retry was accepted.
-    const hash = child.task.spec.unique?.hash;
-    const takesKey = ({ task, from }: Subject) =>
-      task !== child.task && task.spec.unique?.hash === hash && subject.from <= from && from <= assignment.from;
-    if (hash !== undefined && evidence.subjects.some(takesKey)) continue;
-    if (isWithParent || (child.to <= previous.to && ['failed', 'lost', 'expired'].includes(outcome)))
-      yield ['child-not-retried', `was retried without its child ${child.task.id}, which ended as ${outcome}`];
+    const isNamed = final.error?.cause === task.id && evidence.calm.covers(previous);
+    const isDue = child.to <= previous.to && (subject.kind === 'plain' || isNamed || findRetry(subject)?.repeatsCaught);
+    if (
+      (isWithParent || isDue) &&
+      error?.code !== 'replaced' &&
+      !needsTakenKey({ children: [child] }, subject, evidence)
+    )
+      yield ['child-not-retried', `was retried without its child ${task.id}, which ended as ${outcome}`];
   }
 }
 
@@ -96,7 +104,7 @@ function* checkRefusedRetries({ task }: Subject, { calls, subjects }: Evidence):
 }
 
 /** A retry is refused while another task holds the deduplication key of a descendant that it has to rerun. */
-function needsTakenKey({ children }: Subject, period: Period, evidence: Evidence): boolean {
+function needsTakenKey({ children }: Pick<Subject, 'children'>, period: Period, evidence: Evidence): boolean {
   const isTaken = ({ task }: Subject) =>
     task.spec.unique !== undefined &&
     evidence.subjects.some(
@@ -168,7 +176,7 @@ function* checkFanOutPace(whole: Subject, evidence: Evidence): Generator<Finding
   }
 }
 
-/** A fresh retry, and that of a plain task, submits new children. */
+/** A fresh retry submits new children. */
 function* checkChildrenRenewed({ passes, identity }: Subject, { submissions, subjects }: Evidence): Generator<Finding> {
   const firstMs = subjects.find((other) => other.identity === identity)?.from ?? 0;
   for (const { pass, how, taskId } of submissions) {

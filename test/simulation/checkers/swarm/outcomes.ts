@@ -2,8 +2,16 @@
 import type { TaskStatus } from '@reeve/sdk';
 import type { Pass } from '../../swarm/observations.ts';
 import { isDeadlocked } from './deadlocks.ts';
-import { listWaits, toPolicy } from './due.ts';
-import { type Evidence, type Finding, findCancellation, findPeriod, listUndos, type Subject } from './subject.ts';
+import { hasFailed, listWaits, toPolicy } from './due.ts';
+import {
+  type Evidence,
+  type Finding,
+  findCancellation,
+  findPeriod,
+  listPassesOfWork,
+  listUndos,
+  type Subject,
+} from './subject.ts';
 import { CLOCK_ERROR_MS, NEVER, SLACK_MS, timeOf } from './timing.ts';
 
 /** A repeatable task ends as `lost` with this many lost workers. */
@@ -48,7 +56,11 @@ export function* checkOutcome(subject: Subject, evidence: Evidence): Generator<F
     yield ['outcome', `ended as lost after ${run.claims.length} assignments`];
   if (kind === 'fan-out') return;
   if (status?.error?.errorCode === 'task_deadlock' && isDeadlocked(subject, subject.to, evidence)) return;
-  if (status?.error?.code === 'step_changed' && hasChangedChild(subject, evidence)) return;
+  if (
+    status?.error?.code === 'step_changed' &&
+    (hasChangedChild(subject, evidence) || hasSkippedWork(subject, evidence))
+  )
+    return;
   if (status?.outcome === 'succeeded') yield* checkSuccess(subject, status);
   if (status?.outcome === 'failed') yield* checkFailure(subject, { status, failures: failures + 1 });
 }
@@ -68,6 +80,17 @@ function hasChangedChild({ identity, passes, from }: Subject, { subjects, submis
       kept.some(({ name, isAttached }) => name === job.name && isAttached !== job.isAttached),
     )
   );
+}
+
+/** Whether the last pass has got past an error outside steps, and so missed the calls that had reacted to it. */
+function hasSkippedWork(subject: Subject, evidence: Evidence): boolean {
+  const { calls = [] } = subject.passes.at(-1) ?? {};
+  return listPassesOfWork(subject, evidence)
+    .flatMap((pass) => pass.calls)
+    .some(
+      ({ kind, name, handles }) =>
+        kind !== 'decision' && handles?.code === 'own' && !calls.some((call) => call.name === name),
+    );
 }
 
 function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> {
@@ -115,7 +138,7 @@ function* checkCounters(subject: Subject, evidence: Evidence): Generator<Finding
     undoPasses,
     run: { status },
   } = subject;
-  for (const [i, { attempt }] of passes.entries()) {
+  for (const [i, { attempt }] of [...passes, ...undoPasses].sort((a, b) => a.fence - b.fence).entries()) {
     if (attempt !== i + 1) yield ['counters', `pass ${i + 1} had the attempt number ${attempt}`];
   }
   if (status?.outcome !== 'succeeded' && status?.outcome !== 'failed') return;
@@ -190,6 +213,11 @@ function* checkSuccess({ passes, to, journal }: Subject, { result }: TaskStatus)
   }
 }
 
+function hasFailedUndo({ passes, undoPasses, undoFrom, children }: Subject): boolean {
+  const undos = listUndos([...passes, ...undoPasses]).filter(({ start }) => start.atMs < undoFrom);
+  return undos.some(hasFailed) || children.some(({ run }) => run.status?.error?.undoFailed);
+}
+
 function* checkFailure(
   subject: Subject,
   { status, failures }: { status: TaskStatus; failures: number },
@@ -197,9 +225,11 @@ function* checkFailure(
   const last = subject.passes.at(-1);
   const { code, message } = status.error ?? {};
   const fail = (problem: string): Finding => ['outcome', `failed with ${code} ${problem}: ${message}`];
+  // A failed undo fails the run, also one of an earlier run or in a child.
+  if (status.error?.undoFailed && hasFailedUndo(subject)) return;
   if (last === undefined) return yield fail('without a start');
-  // `checkCompensation` and `checkCancellation` decide whether these had a cause.
-  if (code === 'clean_up_skipped' || code === 'step_limit') return;
+  // `checkCancellation` decides whether this had a cause.
+  if (code === 'step_limit') return;
   const hasOpenSteps = last.calls.some(
     ({ kind, end, error }) => kind === 'step' && (error !== undefined || timeOf(end) > timeOf(last.end)),
   );

@@ -1,19 +1,26 @@
 /* Guarantees 1 and 2: recorded work is not repeated, and a replay sees what the earlier passes saw. */
-import type { ContextCall, Pass, SeenError } from '../../swarm/observations.ts';
-import { findRenewedMs, hasBegunUndo, isTimeout } from './compensation.ts';
-import { type Evidence, type Finding, findPeriod, listPassesOfWork, type Subject } from './subject.ts';
+import { parseChildEntryName } from '@reeve/tasks/journal';
+import type { ContextCall, Execution, Pass, SeenError } from '../../swarm/observations.ts';
+import {
+  type Evidence,
+  type Finding,
+  findPeriod,
+  findRetry,
+  listPassesOfWork,
+  outlastsError,
+  type Subject,
+} from './subject.ts';
 import { positionOf, timeOf } from './timing.ts';
+import { listExecutionsOfWork } from './undos.ts';
 
 const describe = ({ value, error }: ContextCall) => JSON.stringify(error ?? value) ?? 'nothing';
-
-const hasLostRace = ({ races = [], end }: ContextCall) => races.some((race) => positionOf(race.end) < positionOf(end));
 
 export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Finding> {
   const earlier = evidence.subjects.filter(
     ({ identity, from }) => identity === subject.identity && from < subject.from,
   );
   const done = earlier.find(({ run }) => run.status?.outcome === 'succeeded');
-  if (done !== undefined && subject.kind === 'plain' && subject.passes.length > 0)
+  if (done !== undefined && subject.kind === 'plain' && subject.parent !== undefined && subject.passes.length > 0)
     yield ['child-repeated', `ran again after ${done.task.id} had succeeded`];
   const twin = earlier.find(({ to }) => to > subject.from);
   if (twin !== undefined) yield ['child-repeated', `was submitted while ${twin.task.id} did the same work`];
@@ -21,8 +28,9 @@ export function* checkReplay(subject: Subject, evidence: Evidence): Generator<Fi
   yield* checkEffects(subject, [...earlier, subject], evidence);
   const passes = subject.passes.toSorted((a, b) => a.fence - b.fence);
   for (const [i, pass] of passes.entries()) {
-    for (const previous of passes.slice(0, i)) yield* comparePasses(subject, [previous, pass], earlier);
-    yield* checkSuccessesKept(pass, earlier, (name) => findRenewedMs(name, subject, evidence));
+    for (const previous of passes.slice(0, i)) yield* comparePasses(subject, [previous, pass]);
+    yield* checkSuccessesKept(pass, earlier, listExecutionsOfWork(subject, evidence));
+    yield* checkNothingSkipped(pass, subject, evidence);
   }
 }
 
@@ -38,7 +46,7 @@ function listRepeatedSubmits(subject: Subject, { subjects }: Evidence): readonly
 }
 
 function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evidence): Generator<Finding> {
-  const executions = listPassesOfWork(subject, evidence).flatMap((pass) => pass.executions);
+  const executions = listExecutionsOfWork(subject, evidence);
   const isOfWork = (name: string, value: unknown) =>
     executions.some(
       (one) => one.name === name && one.value === value && one.outcome === 'succeeded' && !one.abort?.isTimeout,
@@ -47,28 +55,25 @@ function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evi
     .flatMap(({ journal }) => journal)
     .filter(({ entry }) => entry.state === 'succeeded' && isOfWork(entry.name, entry.value));
   const repeated = listRepeatedSubmits(subject, evidence);
-  const known = new Set([
-    ...executions,
-    ...repeated.flatMap(({ passes }) => passes.flatMap((pass) => pass.executions)),
-  ]);
+  const known = new Set([...executions, ...repeated.flatMap((other) => listExecutionsOfWork(other, evidence))]);
   const foreign = evidence.passes.flatMap((pass) => pass.executions).filter((one) => !known.has(one));
   for (const { fence, executions: own, calls } of subject.passes) {
-    for (const { name, step, start } of own.filter(({ step }) => step !== undefined)) {
-      const renewedMs = findRenewedMs(name, subject, evidence);
+    for (const execution of own.filter(({ step, undoes }) => step !== undefined && undoes === undefined)) {
+      const { name, step, start } = execution;
+      const before = executions.slice(0, executions.indexOf(execution));
+      const undoAt = before.findLastIndex(({ undoes }) => undoes?.step === name);
+      const current = before.slice(undoAt + 1).filter((one) => one.name === name);
       // An attempt with an older fence is fenced out, and cannot know of the result.
       const isKnown = ({ entry, commit }: (typeof recorded)[number]) =>
-        entry.name === name &&
-        commit.atMs > renewedMs &&
+        current.some(({ value }) => value === entry.value) &&
         (commit.zxid < fence || own.some(({ value }) => value === entry.value)) &&
         commit.position < start.position;
       if (recorded.some(isKnown)) yield ['step-repeated', `step ${name} ran again after its result was recorded`];
-      const isSameUse = (one: (typeof own)[number]) => one.start.atMs > renewedMs && one.start.atMs <= subject.to;
-      const hasKey = (one: (typeof own)[number]) => one.step?.idempotencyKey === step?.idempotencyKey;
-      if (
-        executions.some((one) => (one.name === name ? !hasKey(one) && isSameUse(one) : hasKey(one))) ||
-        foreign.some(hasKey)
-      )
+      const hasKey = (one: Execution) => one.step?.idempotencyKey === step?.idempotencyKey;
+      if (!current.every(hasKey) || executions.some((one) => one.name !== name && hasKey(one)) || foreign.some(hasKey))
         yield ['idempotency-key', `the key of step ${name} changed, or is that of another step`];
+      if (before.slice(0, undoAt + 1).some(hasKey))
+        yield ['undone-key', `step ${name} was undone, and ran again with the same key`];
     }
     for (const { kind, name, value, end, error } of calls) {
       if (kind !== 'step' || end === undefined || error !== undefined) continue;
@@ -82,18 +87,14 @@ function* checkEffects(subject: Subject, runs: readonly Subject[], evidence: Evi
   }
 }
 
-function listSettled({ calls }: Pass, untilMs: number): ContextCall[] {
-  return calls
-    .filter(({ end }) => end !== undefined && timeOf(end) <= untilMs)
+function listSettled(pass: Pass, untilMs: number): ContextCall[] {
+  return pass.calls
+    .filter((call) => call.end !== undefined && timeOf(call.end) <= untilMs && !outlastsError(call, pass))
     .sort((a, b) => positionOf(a.end) - positionOf(b.end));
 }
 
 /** What the later pass sees begins with what the earlier pass saw, unless it ends sooner. */
-function* comparePasses(
-  subject: Subject,
-  [earlier, later]: readonly [Pass, Pass],
-  runs: readonly Subject[],
-): Generator<Finding> {
+function* comparePasses(subject: Subject, [earlier, later]: readonly [Pass, Pass]): Generator<Finding> {
   const [before, after] = [earlier, later].map((pass) => listSettled(pass, findPeriod(pass, subject).to)) as [
     ContextCall[],
     ContextCall[],
@@ -102,15 +103,6 @@ function* comparePasses(
   const final = before.at(-1);
   if (final?.kind === 'result' && final.error?.code === 'task_deadlock' && earlier.error?.code === 'task_deadlock')
     before.pop();
-  // A retry keeps a caught step failure, or after an undo a timeout. It runs again if the handler still throws its own error.
-  const isInherited = ({ name, end }: ContextCall) =>
-    !subject.journal.some(
-      ({ entry, commit }) => entry.name === name && commit.atMs >= subject.from && commit.position < positionOf(end),
-    );
-  const isKept = (call: ContextCall) =>
-    isTimeout(call) ? runs.some(hasBegunUndo) : subject.run.isRetry && call.error?.code === 'step_failed';
-  const doubted = before.findIndex((call) => isKept(call) && isInherited(call));
-  if (doubted !== -1 && earlier.error?.code === 'own') before.length = doubted;
   // An error outside steps is not recorded. A pass that gets past it may be cancelled at a call that the earlier one never made.
   const reaction = before.findIndex(({ handles }) => handles?.code === 'own');
   const isNewAbort = ({ name, error }: ContextCall) =>
@@ -139,30 +131,54 @@ function* comparePasses(
   }
 }
 
-/** A retry keeps what has succeeded, unless it was undone or was a clean-up. A timeout is no success after an undo or a lost race. */
+/** Whether an undo of the step, or of a child that the call waits for, has begun between two positions. */
+function isUndone(
+  { name }: ContextCall,
+  executions: readonly Execution[],
+  [from, to]: readonly [number, number],
+): boolean {
+  return executions.some(({ undoes, start }) => {
+    const isMeant = undoes?.step === name || `${parseChildEntryName(undoes?.step ?? '')}.`.startsWith(`${name}.`);
+    return isMeant && from < start.position && start.position < to;
+  });
+}
+
+/** A retry keeps the results of steps and children and the signals without `wait`, except what was undone. */
 function* checkSuccessesKept(
   { calls }: Pass,
   earlier: readonly Subject[],
-  findRenewed: (name: string) => number,
+  executions: readonly Execution[],
 ): Generator<Finding> {
-  const undoneMs = earlier.findLast(hasBegunUndo)?.to ?? Number.NEGATIVE_INFINITY;
   const successes = earlier
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.calls))
-    .filter(({ kind, end, error }) => kind !== 'decision' && end !== undefined && error === undefined)
-    .filter((call) => !isTimeout(call) || (timeOf(call.end) > undoneMs && !hasLostRace(call)));
-  for (const call of calls) {
-    const first = successes.find(
-      ({ name, kind, end }) => name === call.name && kind === call.kind && timeOf(end) > findRenewed(name),
-    );
-    if (
-      first !== undefined &&
-      call.end !== undefined &&
-      call.error?.code !== 'aborted' &&
-      describe(first) !== describe(call)
-    )
-      yield [
-        'replay-changed',
-        `${call.kind} ${call.name} gave ${describe(first)}, and after a retry ${describe(call)}`,
-      ];
+    .filter(({ kind, value, instruction }) => kind !== 'decision' && value !== undefined && !instruction.args.answers);
+  for (const call of calls.filter(({ end, error }) => end !== undefined && error?.code !== 'aborted')) {
+    const { kind, name } = call;
+    const first = successes.findLast((one) => one.name === name && one.kind === kind);
+    if (first === undefined) continue;
+    const isVoid = isUndone(call, executions, [positionOf(first.end), positionOf(call.end)]);
+    if (isVoid && describe(first) === describe(call))
+      yield ['undone-result', `${kind} ${name} gave ${describe(call)}, which was undone`];
+    if (!isVoid && describe(first) !== describe(call))
+      yield ['replay-changed', `${kind} ${name} gave ${describe(first)}, and after a retry ${describe(call)}`];
   }
+}
+
+/** Rule 9: a pass starts no step, and does not succeed, before it has reached the steps whose results are in place. */
+function* checkNothingSkipped(pass: Pass, subject: Subject, evidence: Evidence): Generator<Finding> {
+  const isKept = (run: Subject | undefined): boolean =>
+    run !== undefined &&
+    (evidence.subjects.some((other) => other.identity === run.identity && findRetry(other)?.keeps) ||
+      isKept(run.parent));
+  const executions = listExecutionsOfWork(subject, evidence);
+  const isLast = pass === subject.passes.at(-1) && subject.run.status?.outcome === 'succeeded';
+  const goesOn =
+    pass.executions.find(({ step, undoes }) => step && !undoes)?.start ?? (isLast ? subject.run.end : undefined);
+  if (goesOn === undefined) return;
+  const skipped = (isKept(subject) ? subject.passes : listPassesOfWork(subject, evidence))
+    .flatMap(({ fence, calls }) => (fence < pass.fence ? calls : []))
+    .filter((call) => call.kind === 'step' && call.value !== undefined && positionOf(call.end) < pass.start.position)
+    .filter((call) => !isUndone(call, executions, [positionOf(call.end), goesOn.position]))
+    .find(({ name }) => !pass.calls.some((call) => call.name === name && call.start.position < goesOn.position));
+  if (skipped !== undefined) yield ['work-skipped', `fence ${pass.fence} continued without step ${skipped.name}`];
 }

@@ -2,7 +2,7 @@
 import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import type { Call, History } from '../../history.ts';
 import { EPOCH_MS } from '../../runtime/process.ts';
-import type { Execution, Job, Observations, Pass } from '../../swarm/observations.ts';
+import type { ContextCall, Execution, Job, Observations, Pass } from '../../swarm/observations.ts';
 import { applyPreset, listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
 import { groupBy } from '../groups.ts';
@@ -31,9 +31,9 @@ export interface Subject extends Period {
   /** Runs with the same identity do the same piece of work, even under different task ids. */
   readonly identity: string;
   readonly passes: readonly Pass[];
-  /** The passes that only undo its steps. They follow the others. */
+  /** The passes that only undo its steps: at its end, or at the start of a retry that completes the undos of the last run. */
   readonly undoPasses: readonly Pass[];
-  /** When its worker decided to undo its steps. */
+  /** When its worker decided to end it, and to undo its steps first. */
   readonly undoFrom: number;
   /** The SDK calls about its task that overlap it. */
   readonly calls: readonly Call[];
@@ -89,10 +89,15 @@ export function listSubjects(ledger: Ledger, history: History, { passes }: Obser
     const journal = ledger.journals.listWrites(task.id);
     const undoing = journal.find(
       ({ entry, commit }) =>
-        entry.name === UNDOING_ENTRY && run.start.position < commit.position && commit.position < positionOf(run.end),
+        entry.name === UNDOING_ENTRY &&
+        !('retryRun' in (entry.value as object)) &&
+        run.start.position < commit.position &&
+        commit.position < positionOf(run.end),
     );
     const own = (passesByTask.get(task.id) ?? []).filter(({ fence }) => findRun(task, fence) === run);
-    const isUndoing = ({ fence }: Pass) => fence > (undoing?.commit.zxid ?? NEVER);
+    const isUndoing = (pass: Pass) =>
+      pass.isUndoing &&
+      (undoing === undefined || pass.fence > undoing.commit.zxid || pass.start.position < undoing.commit.position);
     const subject: Subject = {
       ...draft,
       ...{ from: run.start.atMs, to: timeOf(run.end), children: [], keys: listKeys(args, job.lineage) },
@@ -120,34 +125,30 @@ function selectArgs(args: OptionArgs, role: 'all' | 'whole' | 'part'): OptionArg
   return Object.fromEntries(Object.entries(applyPreset(args)).filter(([name]) => applies(name)));
 }
 
-type Draft = Pick<Subject, 'task' | 'run' | 'job' | 'kind' | 'parent' | 'part' | 'calls'>;
+type Draft = Pick<Subject, 'task' | 'run' | 'job' | 'parent' | 'part' | 'calls'>;
 
-/** A retry resumes the work of a durable task or a fan-out, unless it is fresh. That of a plain task starts again. */
-function identify({ task, run, job, kind, parent, part, calls }: Draft, earlier: readonly Subject[]): string {
+/** A retry resumes the work of a task, unless it is fresh. */
+function identify({ task, run, job, parent, part, calls }: Draft, earlier: readonly Subject[]): string {
   const place = parent === undefined ? task.id : `${parent.identity}/${part ?? job.name}`;
   const previous = earlier.findLast(({ identity }) => identity.slice(0, identity.lastIndexOf('#')) === place);
   const isFresh = calls.some(
     (call) =>
-      call.method === 'retry' && call.isFresh && call.start.position < run.start.position && isAuthorOf(call, run),
+      call.method === 'retry' &&
+      call.isFresh &&
+      call.refusal === undefined &&
+      call.start.position < run.start.position &&
+      isAuthorOf(call, run),
   );
-  const startsAgain = run.isRetry
-    ? isFresh || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded') || (kind === 'plain' && !parent)
-    : parent === undefined || (kind === 'plain' && previous?.run.status?.outcome !== 'succeeded');
-  const isNextCleanUp = !run.isRetry && parent !== previous?.parent && isInCleanUpBlock(job.name, parent?.job.program);
+  // A plain parent keeps no record of a child that has been deleted since its last run.
+  const isForgotten =
+    parent?.kind === 'plain' &&
+    parent !== previous?.parent &&
+    previous?.run.removed !== undefined &&
+    previous.run.removed.position < run.start.position;
+  const startsAgain = run.isRetry ? isFresh : parent === undefined || isForgotten;
   // `checkChildUndos` decides whether the earlier child was undone.
-  const followsUndo = job.hasUndo && !run.isRetry && parent !== previous?.parent;
-  return previous === undefined || startsAgain || isNextCleanUp || followsUndo
-    ? `${place}#${run.start.zxid}`
-    : previous.identity;
-}
-
-/** Whether the instruction with this name, such as `0.2`, is part of a `finally` block, or of a `catch` block that throws. */
-function isInCleanUpBlock(name: string, program: Job['program'] = []): boolean {
-  const [index, inner, ...rest] = name.split('.');
-  const instruction = program[Number(index)];
-  if (instruction === undefined || inner === undefined) return false;
-  if ((instruction.args.rethrows || instruction.op === 'finally') && inner !== '0') return true;
-  return isInCleanUpBlock([inner, ...rest].join('.'), instruction.body);
+  const followsUndo = job.hasUndo && task !== previous?.task;
+  return previous === undefined || startsAgain || followsUndo ? `${place}#${run.start.zxid}` : previous.identity;
 }
 
 /** The time from which the task's delay and deadlines count at the earliest, and at the latest. A move restarts them. */
@@ -338,7 +339,25 @@ export function listPassesOfWork({ identity }: Subject, { subjects }: Evidence):
   return subjects.flatMap((other) => (other.identity === identity ? other.passes : []));
 }
 
-/** The executions of `undo` functions. Code outside steps also runs in these passes. */
-export function listUndos(undoPasses: readonly Pass[]): readonly Execution[] {
-  return undoPasses.flatMap(({ executions }) => executions).filter(({ step }) => step !== undefined);
+/** The executions of `undo` functions. */
+export function listUndos(passes: readonly Pass[]): readonly Execution[] {
+  return passes.flatMap(({ executions }) => executions).filter(({ undoes }) => undoes !== undefined);
+}
+
+/** The manual retry that has begun the run. */
+export function findRetry({ calls, run }: Subject): Call | undefined {
+  return calls.findLast(
+    (call) =>
+      call.method === 'retry' && !call.refusal && call.start.position < run.start.position && isAuthorOf(call, run),
+  );
+}
+
+/** The last run before this one in which the handler did the same work. */
+export function findPreviousRun({ identity, from }: Subject, { subjects }: Evidence): Subject | undefined {
+  return subjects.findLast((other) => other.identity === identity && other.from < from && other.passes.length > 0);
+}
+
+/** Whether the call was still open when its handler threw. A final error interrupts such calls. */
+export function outlastsError({ end }: Pick<ContextCall, 'end'>, pass: Pass): boolean {
+  return pass.error !== undefined && positionOf(pass.end) < positionOf(end);
 }

@@ -260,6 +260,17 @@ describe('a wait that loses a race', () => {
     expect(error).toMatchObject({ code: 'step_invalid', message: expect.stringContaining('context.race()') });
   });
 
+  test('differs from one with keepOpen in Promise.all, which keeps its signal', async () => {
+    const flow: Flow = async ({ step, sleep, waitForSignal }) => {
+      const [first] = await Promise.all([
+        waitForSignal('first', { signals: ['go'], keepOpen: true }),
+        step('work', () => {}).then(() => sleep('pause', '1h')),
+      ]);
+      return [first?.name, await waitForSignal('second', { signals: ['go'], timeout: '1d' })].join();
+    };
+    expect((await run(flow, { signals })).result).toBe('go,');
+  });
+
   test('opens again when the handler awaits it', async () => {
     const flow: Flow = async ({ waitForSignal, sleep }) => {
       const wait = waitForSignal('go');

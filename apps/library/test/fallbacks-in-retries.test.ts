@@ -12,10 +12,10 @@ test.each([
   { force: true, hasUndo: true, cancelledIn: ['ship', 'ship'], tries: INVOICED },
   { force: true, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
   { force: false, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
-  { force: false, hasUndo: true, cancelledIn: ['invoice'], tries: [...INVOICED, 'undo', 'card'] },
+  { force: false, hasUndo: true, cancelledIn: ['invoice'], tries: [...INVOICED, 'undo', 'wallet'] },
   { force: false, hasUndo: true, cancelledIn: ['ship'], tries: [...INVOICED, 'undo', 'invoice'] },
 ])(
-  'the retry of a cancelled task repeats a caught failure only if all later work was undone: %j',
+  'the retry of a cancelled task repeats a caught failure only if nothing in place follows it: %j',
   async ({ force, hasUndo, cancelledIn, tries }) => {
     const tried: string[] = [];
     let retries = 0;

@@ -22,7 +22,7 @@ test('check-release passes unchanged code, groups the findings on changed code, 
   const untilSuspended = (task: typeof checkout) =>
     eventually(async () => (await task.describe()).retry?.suspended, { what: 'suspension', deadlineMs: 60_000 });
   await untilSuspended(checkout);
-  await Promise.all([retried.retry(), rewound.retry({ from: 'look' })]);
+  await Promise.all([retried.retry({ keep: true }), rewound.retry({ from: 'look' })]);
   const tasks = [checkout, retried, rewound, ...others];
   await Promise.all(tasks.map(untilSuspended));
   const readSteps = () => Promise.all(tasks.map((task) => task.steps()));

@@ -75,7 +75,10 @@ describe('a durable handler in a child process', () => {
     expect((await task.finished()).error?.message).toBe(
       'The task was cancelled by ada; the undo of step "charge" did not complete: refund is down',
     );
-    expect((await task.steps()).entries.filter(({ cleanUp }) => cleanUp)).toMatchObject([{ undoes: 'charge' }]);
+    expect((await task.steps()).entries.filter(({ undoes }) => undoes)).toMatchObject([
+      { undoes: 'charge', state: 'failed' },
+      { undoes: 'reserve', state: 'succeeded' },
+    ]);
   });
 
   test('cleans up and undoes a cancelled task whose replay outlasts the grace period', async () => {

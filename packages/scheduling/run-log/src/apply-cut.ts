@@ -21,6 +21,8 @@ interface Fates {
   readonly ofEntry: (name: string) => Fate;
   readonly ofChild: (ref: string) => Fate;
   readonly toGeneration: (ref: string) => number;
+  /** The last remaining outcome that a step follows, if it is in place. */
+  readonly toTriedAfter: (name: string) => number | undefined;
 }
 
 /** An entry that does not change keeps its identity. */
@@ -31,6 +33,9 @@ export function applyCut(entries: readonly JournalEntry[], cut: Cut): readonly J
   const repeated = new Set(repeat.flatMap((name) => [name, name.replace(/(?<=^child ).*/s, toChildRef)]));
   const byName = new Map(calls.map((call) => [call.name, decideFate(call, cut, repeated)]));
   const ofChild = (ref: string) => byName.get(toChildLabel(children.get(ref)?.key ?? ref)) ?? 'stay';
+  const positions = new Map(
+    calls.filter((call) => call.kind === 'step' && isInPlace(call)).map(({ name, after }) => [name, after]),
+  );
   const fates: Fates = {
     cut,
     at,
@@ -44,6 +49,10 @@ export function applyCut(entries: readonly JournalEntry[], cut: Cut): readonly J
       return record.type === 'child' ? ofChild(toChildRef(record.key)) : (byName.get(name) ?? 'stay');
     },
     toGeneration: (ref) => (children.get(ref)?.generation ?? 0) + (ofChild(ref) === 'renew' ? 1 : 0),
+    toTriedAfter: (name) => {
+      const after = positions.get(name);
+      return after === undefined || at === 0 ? undefined : Math.min(after, at - 1);
+    },
   };
   const remaining = entries.flatMap((entry) => cutEntry(entry, fates) ?? []);
   const startedAt = entries.at(-1)?.startedAt ?? 0;
@@ -78,7 +87,11 @@ function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
   const unless = (isCut: boolean) => (isCut ? undefined : entry);
   switch (record.type) {
     case 'call':
-      return cutCall(entry, { fate: fates.ofEntry(entry.name), renewed: (entry.generation ?? 0) + 1 });
+      return cutCall(entry, {
+        fate: fates.ofEntry(entry.name),
+        renewed: (entry.generation ?? 0) + 1,
+        triedAfter: fates.toTriedAfter(entry.name),
+      });
     case 'child': {
       const ref = toChildRef(record.key);
       const fate = fates.ofChild(ref);
@@ -113,8 +126,15 @@ function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
   }
 }
 
+interface CallCut {
+  readonly fate: Fate;
+  /** Its generation, if it is renewed. */
+  readonly renewed: number;
+  readonly triedAfter?: number | undefined;
+}
+
 /** A call that runs again leaves an entry without `after`, which has its key and its earlier tries. */
-function cutCall(entry: JournalEntry, { fate, renewed }: { fate: Fate; renewed: number }): JournalEntry | undefined {
+function cutCall(entry: JournalEntry, { fate, renewed, triedAfter }: CallCut): JournalEntry | undefined {
   if (fate === 'stay') return entry;
   if (fate === 'keep') {
     const { after: _, order: __, ...outcome } = entry;
@@ -131,6 +151,7 @@ function cutCall(entry: JournalEntry, { fate, renewed }: { fate: Fate; renewed: 
     ...(signals && { signals }),
     ...(generation !== undefined && { generation }),
     ...(fate === 'reset' && undoable && { undoable }),
+    ...(fate === 'reset' && triedAfter !== undefined && { triedAfter }),
     ...(failedTries && { failedTries: failedTries.slice(-PAST_TRIES_MAX) }),
     startedAt,
   };

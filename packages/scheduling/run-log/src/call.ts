@@ -13,6 +13,8 @@ export interface Call {
   readonly began?: boolean | undefined;
   /** In a durable function: the number of the last outcome that the handler had received when it made the call. */
   readonly after?: number | undefined;
+  /** Marks a step that a retry has reopened, and that no run has reached since. Its `after` is that of its earlier tries. */
+  readonly reopened?: boolean | undefined;
   /** In a durable function: the number of its own outcome. */
   readonly order?: number | undefined;
   /** In a workflow: the calls that it follows directly. */

@@ -58,14 +58,15 @@ function buildUndoReader(entries: readonly JournalEntry[]): (entry: JournalEntry
 }
 
 function toCall(entry: JournalEntry, undo: Call['undo']): Call {
-  const { name, kind, after, order, repeatable, answered, kept, undoable, failures = 0 } = entry;
+  const { name, kind, after, triedAfter, order, repeatable, answered, kept, undoable, failures = 0 } = entry;
   const isTimeout = kind === 'signal' && entry.state === 'succeeded' && entry.signal === undefined;
   const ended = isInterrupted(entry) ? 'interrupted' : isTimeout ? 'failed' : entry.state;
   const state = ended === 'pending' ? 'open' : ended;
   const isIdle = state === 'open' ? after === undefined : entry.wasIdle === true;
-  const began = kind === 'step' && (!isIdle || failures > 0 || undoable === true);
+  const began = kind === 'step' && (!isIdle || failures > 0 || undoable === true || triedAfter !== undefined);
   const releases = state === 'open' && after === undefined ? [] : listEntryReleases(entry);
-  return { name, kind, state, began, after, order, undo, repeatable, answered, settled: kept, releases };
+  const call = { name, kind, state, began, after, order, undo, repeatable, answered, settled: kept, releases } as const;
+  return after === undefined && triedAfter !== undefined ? { ...call, after: triedAfter, reopened: true } : call;
 }
 
 function toChildCall({ key, after, failedAt, repeatable, entry, facts }: JournalChild, undo: Call['undo']): Call {

@@ -54,6 +54,7 @@ const step = z
       .describe('The try that succeeded, if it wrote output, waited for its limits or followed a failed one.'),
     undoable: z.literal(true).optional().describe('The step has an undo, and has had or may have had its effect.'),
     wasIdle: z.literal(true).optional().describe('It was interrupted before its first try or between two.'),
+    triedAfter: z.int().min(0).optional().describe('The outcome that its tries before a manual retry have followed.'),
     undoes: z.string().optional().describe('The step that this one undoes.'),
     generation: z
       .int()

@@ -27,7 +27,9 @@ export class ReplayGate {
     this.#isRetry = findRunEnd(all) !== undefined;
     if (all.length === 0) return;
     const calls = readCalls(all);
-    for (const { kind, name } of calls.filter((call) => call.after !== undefined && isInPlace(call))) {
+    for (const { kind, name } of calls.filter(
+      (call) => call.after !== undefined && !call.reopened && isInPlace(call),
+    )) {
       if (kind === 'step') this.#calls.add(name);
       if (kind === 'child') this.#calls.add(toChildEntryName(toChildRef(name.slice(toChildLabel('').length))));
     }
@@ -113,8 +115,8 @@ export class ReplayGate {
 }
 
 /** A call that a manual retry has reopened lies behind all answers that have kept their place. */
-function toPosition({ after, state }: Call): number {
-  return after ?? (state === 'open' ? Number.POSITIVE_INFINITY : -1);
+function toPosition({ after, state, reopened }: Call): number {
+  return (reopened ? undefined : after) ?? (state === 'open' ? Number.POSITIVE_INFINITY : -1);
 }
 
 function toKept({ after: _, ...answer }: JournalEntry): JournalEntry {

@@ -93,5 +93,5 @@ function refuseUnheeded({ unheeded }: Replay, { name, signals = [] }: WaitReques
 }
 
 function describeOvertaken(name: string): string {
-  return `The wait ${quoteValue(name)} has taken a signal after the handler had moved on. If it had lost a race, use context.race(), which closes it. If it is meant to keep listening, pass keepOpen: true.`;
+  return `The wait ${quoteValue(name)} has taken a signal after the handler had moved on. If it had lost a race, pass the wait itself to context.race(), which closes it. If it is meant to keep listening, as in Promise.all, pass keepOpen: true.`;
 }

@@ -87,6 +87,8 @@ export interface JournalEntry extends CodeStamp {
   readonly undoable?: true;
   /** Marks a step that a cancellation or limit has interrupted before its first try or between two, so that none was cut off. */
   readonly wasIdle?: true;
+  /** In a step that a manual retry has reopened: the last remaining outcome that its earlier tries have followed. */
+  readonly triedAfter?: number;
   /** The step that this one undoes. */
   readonly undoes?: string;
   /** How often a manual retry has given the step a new idempotency key. 0 if it has repeated the step with its first key. */

@@ -446,6 +446,7 @@ const step = z.object({
   lastTry: z.object(stepTry).exactOptional(),
   undoable: z.literal(true).exactOptional(),
   wasIdle: z.literal(true).exactOptional(),
+  triedAfter: count.exactOptional(),
   undoes: z.string().exactOptional(),
   generation: count.exactOptional(),
   ...codeStamp,

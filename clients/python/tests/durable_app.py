@@ -224,6 +224,17 @@ async def outlasts_drain(path: str, context: DurableContext) -> None:
 
 
 @durable_handler
+async def outlasts_cancellation(path: str, context: DurableContext) -> None:
+    def charge(step: Step) -> str:
+        note(path, "begin")
+        step.stopped.wait()
+        time.sleep(8)  # Longer than any grace period of a step without an undo.
+        return note(path, "charge")
+
+    await context.step("charge", charge, undo=lambda paid: note(path, f"refund {paid}"))
+
+
+@durable_handler
 async def offloads_beyond_drain(path: str, context: DurableContext) -> None:
     def pay() -> None:
         # Python calls it only after it has joined its threads.

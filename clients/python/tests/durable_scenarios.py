@@ -45,6 +45,8 @@ class Scenario:
     signals: list[tuple[str, object]] = field(default_factory=list[tuple[str, object]])
     cancels_after: str | None = None
     """The effect after which the test cancels the task."""
+    effects_if_killed: list[str] | None = None
+    """With `--processes`, a step that does not stop is killed."""
 
 
 def note(path: str, effect: str) -> str:
@@ -373,7 +375,7 @@ SCENARIOS = [
     Scenario(commits, ["refund june"], error="handler_failed"),
     Scenario(falls_back, ["refund None True", "void True", "invoice"]),
     Scenario(cannot_undo, ["refund"], error="step_failed"),
-    Scenario(outlasts_timeout, ["charge", "refund charge"]),
+    Scenario(outlasts_timeout, ["charge", "refund charge"], effects_if_killed=["refund None"]),
     Scenario(races, [], [7, None, None, True, 4, "Decimal('9')", 1], signals=[("paid", "9")]),
     Scenario(skips_refund, ["refund"], error="step_changed", message="refund"),
     Scenario(throws_once, ["once"], 0),

@@ -80,7 +80,8 @@ def test_scenarios(cluster: Cluster, reeve: Reeve, tmp_path: Path, flags: tuple[
         error = status.get("error", {})
         assert (error.get("code"), status.get("result")) == (scenario.error, scenario.result), (name, error)
         assert scenario.message in error.get("message", ""), name
-        assert read_effects(tmp_path / name) == scenario.effects, name
+        effects = ("--processes" in flags and scenario.effects_if_killed) or scenario.effects
+        assert read_effects(tmp_path / name) == effects, name
         if scenario.steps is not None:
             assert {step["name"]: step["state"] for step in read_steps(cluster, task)} == scenario.steps, name
         if name == "writes":
@@ -485,6 +486,18 @@ def test_cancels_a_hung_handler(cluster: Cluster, reeve: Reeve, tmp_path: Path, 
     task.cancel()
     assert task.finished("30s")["error"]["code"] == "cancelled"
     assert read_effects(path) == ["hang", "undo"]
+    worker.kill()
+
+
+@pytest.mark.long
+def test_a_cancellation_waits_for_the_thread_of_a_step(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue)
+    task = reeve.submit(app.outlasts_cancellation, str(path), queue=queue)
+    eventually(path.exists, "the step runs")
+    task.cancel()
+    assert task.finished(WAIT)["outcome"] == "cancelled"
+    assert read_effects(path) == ["begin", "charge", "refund charge"]
     worker.kill()
 
 

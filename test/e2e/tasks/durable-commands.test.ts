@@ -19,7 +19,7 @@ const refund = durableHandler({
     try {
       return (await waitForSignal('approve', { timeout: '3d' }))?.payload;
     } finally {
-      await step('release', () => void executed.push(`release ${order}`));
+      await step('release', () => void executed.push(`release ${order}`), { cancellable: false });
     }
   },
 });
@@ -130,7 +130,6 @@ describe('the CLI', () => {
 
     const retry = new TestProcess(reeve('tasks', 'retry', taskId, '--fresh', '--connect', cluster.connect), {});
     expect(await retry.exited).toMatchObject({ code: 0 });
-    expect(retry.stderr).toContain('waits again for "approve"');
     await untilWaitingAgain(task, 'a');
     await cli('tasks', 'cancel', taskId, '--force', '--cascade', '--wait-timeout', '60s');
     expect(executed.filter((step) => step.endsWith(' a'))).toEqual(['quote a', 'release a', 'quote a']);

@@ -12,7 +12,7 @@ test('cancelling durable parents together with their children runs the compensat
       try {
         await (await context.submit('unserved', null, { childKey: 'ship' })).result();
       } catch (error) {
-        await context.step('undo', () => undone.push(order));
+        await context.step('undo', () => undone.push(order), { cancellable: false });
         throw error;
       }
     },
@@ -33,7 +33,7 @@ test('a repeated cancellation skips the tasks of a clean-up, at any depth', asyn
       try {
         await context.waitForSignal('never');
       } finally {
-        await (await context.submit('undo', null, { childKey: 'undo' })).result();
+        await (await context.submit('undo', null, { childKey: 'undo', detach: true })).result();
       }
     },
   });
@@ -62,7 +62,7 @@ test.each(['child', 'shard'])(
     atTestEnd(stop);
     const task = await (kind === 'child' ? reeve.submit('parent') : reeve.submit('child', null, { shards: 1 }));
     await task.finished();
-    await task.retry();
+    await task.retry({ fresh: true });
     await task.result();
     expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { children: 1 } });
     expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 2 });
@@ -105,7 +105,7 @@ test('a retry by filter leaves out a superseded task with its child, and retries
   const latest = await ask();
   await latest.finished();
   const children = await reeve.tasks.retry({ handler: 'refund' }, { dryRun: true });
-  expect(children).toMatchObject({ tasks: 1, leftOut: { superseded: 1 } });
+  expect(children).toMatchObject({ tasks: 0, leftOut: { superseded: 1, refused: 1 } });
   expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 1, failed: 0, leftOut: { superseded: 2 } });
   expect(await reeve.find({ handler: 'turn', unique: 'chat' })).toMatchObject({ taskId: latest.taskId });
 });

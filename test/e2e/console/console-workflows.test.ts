@@ -63,8 +63,7 @@ describe('a workflow over HTTP', () => {
     expect(await it.ask(`/workflows/${taskId}/retry`, { from: 'nothing' })).toMatchObject({
       status: 400,
       code: 'invalid_argument',
-      detail: expect.stringContaining('"nothing"'),
-      advice: expect.stringContaining('list, each, last, clean'),
+      detail: expect.stringMatching(/"nothing".*"list", "each", "last", "clean"/),
     });
     expect(await it.ask(`/workflows/${taskId}/retry`, {})).toMatchObject({
       status: 409,

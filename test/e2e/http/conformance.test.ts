@@ -135,7 +135,9 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
     await expect(task.retry()).rejects.toMatchObject({ code: 'task_not_finished' });
     await task.cancel();
     await task.finished();
-    expect(await task.retry()).toEqual({ taskId: task.taskId, reopen: [], discard: [], kept: [] });
+    const { taskId } = task;
+    const reopen = [{ taskId, name: 'approval', kind: 'signal', state: 'interrupted' }];
+    expect(await task.retry()).toEqual({ taskId, reopen, discard: [], kept: [] });
     expect((await task.describe()).status).toBeUndefined();
   });
 

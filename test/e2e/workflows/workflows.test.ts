@@ -123,8 +123,7 @@ describe('a workflow', () => {
       expect([again[0] === before, again[1] === behind]).toEqual([true, false]);
       await expect(reeve.workflows.retry(run.taskId, { from: 'forth' })).rejects.toMatchObject({
         code: 'invalid_argument',
-        message: expect.stringContaining('"forth"'),
-        facts: { advice: expect.stringContaining('first, second, third, undo') },
+        message: expect.stringMatching(/"forth".*"first", "second", "third", "undo"/),
       });
     },
     TEST_MS,

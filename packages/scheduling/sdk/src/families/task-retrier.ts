@@ -188,7 +188,7 @@ function toWrite({ log, write, workflow, keyedChildren }: CheckedRetry) {
   };
 }
 
-/** A gate stands for no work. */
+/** Gates and the cancellation stand for no work. */
 function toListed(calls: readonly PlannedCall[]): readonly PlannedCall[] {
-  return calls.filter(({ kind }) => kind !== 'gate').slice(0, LISTED_MAX);
+  return calls.filter(({ kind }) => kind !== 'gate' && kind !== 'cancellation').slice(0, LISTED_MAX);
 }

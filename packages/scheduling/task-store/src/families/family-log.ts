@@ -138,7 +138,10 @@ export class FamilyLog {
       // A detached child is independent, also of the repair of its parent.
       return { ...own, key, settled: true, releases: [], ...(own.state === 'succeeded' && { task: undefined }) };
     });
-    const calls = readCalls(entries, known) as TaskLog['calls'];
+    const inferred = new Set(links.flatMap(({ key, inferred }) => (inferred ? toChildLabel(key) : [])));
+    const calls = (readCalls(entries, known) as TaskLog['calls']).map((call) =>
+      inferred.has(call.name) && call.task ? { ...call, after: findLastOutcome(entries, call.task.stored) } : call,
+    );
     const timedOut = new Set(entries.flatMap((entry) => (hasTimedOut(entry) ? entry.name : [])));
     return {
       ...toLeaf(task),
@@ -240,4 +243,10 @@ export function listOwnReleases({ kind, status, spec }: FamilyTask): readonly st
   // The release in a cancelled durable task's status may only have run its undos. For a plain task, it ran the work.
   const release = kind === 'durable' && status?.outcome === 'cancelled' ? undefined : status?.release;
   return [release, spec.pinnedTo].filter((name) => name !== undefined);
+}
+
+/** The journal has no mark for a child that the migration has found, so only the time of its submit says what it follows. */
+function findLastOutcome(entries: readonly JournalEntry[], { spec }: FamilyTask): number {
+  const earlier = entries.filter(({ startedAt, finishedAt = startedAt }) => finishedAt <= spec.submittedAt);
+  return earlier.reduce((last, { order = 0 }) => Math.max(last, order), 0);
 }

@@ -103,6 +103,8 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await question.getByText(`reeve tasks retry ${taskId} --keep`).waitFor();
     await question.getByRole('button', { name: 'Retry' }).press('Enter');
     await question.waitFor({ state: 'detached' });
+    // The browser logs the refusals of the retry and of its dry run.
+    expect(browserErrors.splice(0)).toEqual(Array(2).fill(expect.stringContaining('409')));
     await page.locator('.page-header').getByText('succeeded').waitFor();
     await node('tell').getByText('succeeded').waitFor();
     await row('tell').getByText('succeeded', { exact: true }).waitFor();

@@ -110,10 +110,10 @@ describe('child tasks', () => {
       const before = notes().length;
       await parent.retry();
       await parent.result({ timeoutMs: RESULT_MS });
-      expect(notes()).toHaveLength(before);
+      expect(notes()).toHaveLength(before + 1);
       await parent.retry({ fresh: true });
       await parent.result({ timeoutMs: RESULT_MS });
-      expect(notes()).toHaveLength(before + 4);
+      expect(notes()).toHaveLength(before + 5);
     },
     TEST_MS,
   );

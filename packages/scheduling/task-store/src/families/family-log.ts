@@ -4,6 +4,7 @@ import { eachLimited } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
 import { applyCuts, type Call, type ChildFacts, type Family, isInPlace, parseRunKey, readCalls } from '@reeve/run-log';
 import {
+  type ChildLink,
   decideStop,
   findCanceller,
   isSettledChild,
@@ -138,10 +139,7 @@ export class FamilyLog {
       // A detached child is independent, also of the repair of its parent.
       return { ...own, key, settled: true, releases: [], ...(own.state === 'succeeded' && { task: undefined }) };
     });
-    const inferred = new Set(links.flatMap(({ key, inferred }) => (inferred ? toChildLabel(key) : [])));
-    const calls = (readCalls(entries, known) as TaskLog['calls']).map((call) =>
-      inferred.has(call.name) && call.task ? { ...call, after: findLastOutcome(entries, call.task.stored) } : call,
-    );
+    const calls = placeInferred(readCalls(entries, known), { entries, links, children }) as TaskLog['calls'];
     const timedOut = new Set(entries.flatMap((entry) => (hasTimedOut(entry) ? entry.name : [])));
     return {
       ...toLeaf(task),
@@ -246,7 +244,21 @@ export function listOwnReleases({ kind, status, spec }: FamilyTask): readonly st
 }
 
 /** The journal has no mark for a child that the migration has found, so only the time of its submit says what it follows. */
-function findLastOutcome(entries: readonly JournalEntry[], { spec }: FamilyTask): number {
-  const earlier = entries.filter(({ startedAt, finishedAt = startedAt }) => finishedAt <= spec.submittedAt);
-  return earlier.reduce((last, { order = 0 }) => Math.max(last, order), 0);
+function placeInferred(
+  calls: readonly Call[],
+  {
+    entries,
+    links,
+    children,
+  }: { entries: readonly JournalEntry[]; links: readonly ChildLink[]; children: readonly FamilyTask[] },
+): readonly Call[] {
+  const names = new Map(links.flatMap(({ taskId, key, inferred }) => (inferred ? [[taskId, toChildLabel(key)]] : [])));
+  if (names.size === 0) return calls;
+  const submits = new Map(children.map(({ taskId, spec }) => [names.get(taskId), spec.submittedAt]));
+  return calls.map((call) => {
+    const submittedAt = submits.get(call.name);
+    if (submittedAt === undefined) return call;
+    const earlier = entries.filter(({ startedAt, finishedAt = startedAt }) => finishedAt <= submittedAt);
+    return { ...call, after: earlier.reduce((last, { order = 0 }) => Math.max(last, order), 0) };
+  });
 }

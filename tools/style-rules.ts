@@ -36,7 +36,9 @@ const ASSERT_FILE = 'packages/foundation/base/src/assert.ts';
 const VIRTUAL_TIME_FILE = 'apps/library/src/testing/virtual-time.ts';
 
 const PURE_PACKAGES = new Set(
-  ['base', 'wire', 'tree', 'zab', 'replica', 'tasks', 'scheduler'].map((name) => `@reeve/${name}`),
+  ['base', 'wire', 'tree', 'zab', 'replica', 'tasks', 'tasks/journal', 'run-log', 'scheduler'].map(
+    (name) => `@reeve/${name}`,
+  ),
 );
 const PARAMETER_OWNERS = new Set([
   'FunctionDeclaration',

@@ -239,7 +239,7 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
       await query(connect, 'handlers resume held');
       await query(connect, `tasks start ${ids.delayed} ${ids.betweenRetries}`);
       await query(connect, `tasks retry ${ids.failedThenMended}`);
-      await query(connect, `workflows retry ${ids.flowFailed}`);
+      await query(connect, `workflows retry ${ids.flowFailed} --keep`);
       const tasks = await untilTasksMatch({
         inPausedQueue: succeeded('paused'),
         ofPausedHandler: succeeded('held'),

@@ -87,7 +87,7 @@ describe('a workflow over HTTP', () => {
     const ours = entries.filter(({ call }) => call.includes('workflows'));
     expect(ours.map(({ call, about }) => [call, about])).toEqual([
       ['POST /workflows/{id}/retry', { id: taskId, from: 'last' }],
-      ['POST /workflows/{id}/retry', { id: taskId }],
+      ['POST /workflows/{id}/retry', { id: taskId, keep: true }],
       ['POST /workflows', { workflow: 'numbers', queue: 'default' }],
     ]);
   });

@@ -152,7 +152,14 @@ describe('archived tasks', () => {
     const { status } = await sdk.task(ids.tagged).describe();
     const finishedUntil = (status?.finishedAt ?? 0) - 1;
     const stillFitting = async () => [ids.tagged];
-    const order = { do: 'delete', by: 'ada', taskIds: [ids.tagged], finishedUntil, stillFitting } as const;
+    const order = {
+      do: 'delete',
+      by: 'ada',
+      taskIds: [ids.tagged],
+      finishedUntil,
+      stillFitting,
+      audit: async () => {},
+    } as const;
     const { value } = await changeTasks(getSession(sdk), order, new AbortController()).next();
     expect(value).toMatchObject({ done: 0, skipped: 1 });
     expect(await sdk.task(ids.tagged).describe()).toMatchObject({ archived: true });

@@ -260,6 +260,16 @@ describe('the family of a task that a retry would resume', () => {
     expect([first, others.toSorted()]).toEqual([3, [1, 2]]);
   });
 
+  test.each([
+    ['failed', [3, 4, 5]],
+    ['succeeded', [1, 2, 3, 4, 5]],
+  ] as const)('includes the children of a plain parent unless it has succeeded: %s', (outcome, deleted) => {
+    ends.set(idOf(1), { parent: idOf(2), at: -1 });
+    ends.set(idOf(2), { outcome, isResumable: false });
+    finish(1, 5);
+    expect(sweep(2 * DAY).toSorted()).toEqual(deleted);
+  });
+
   test('counts as a whole, and loses its head first', () => {
     finishFamily('succeeded');
     finish(4, 4);

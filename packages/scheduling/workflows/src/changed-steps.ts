@@ -55,7 +55,11 @@ interface CorrectedCalls {
  * Says what a correction means for the recorded calls. `keep` retains the results of a changed step, but not those of a
  * dropped one: it may have been renamed, and would then run again under its new name.
  */
-export function correctCalls(calls: readonly Call[], correction: Correction, keep: boolean): CorrectedCalls {
+export function correctCalls(
+  calls: readonly Call[],
+  correction: Correction,
+  { keep }: { readonly keep: boolean },
+): CorrectedCalls {
   const [restarted, held]: [Call[], Call[]] = [[], []];
   for (const [step, own] of Map.groupBy(calls, ({ name }) => readKeyStep(name))) {
     const isDropped = correction.dropped.includes(step);

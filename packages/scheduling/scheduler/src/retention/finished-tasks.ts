@@ -195,7 +195,10 @@ export class FinishedTasks {
 
   /** Retains a task if its parent may run again and reuse it. */
   #keepForParent(task: RetainedTask, parent: TaskView, { now, parents, retention }: SettleContext): boolean {
-    const { isResumable = true } = parents.get(parent.taskId) ?? {};
+    const known = parents.get(parent.taskId);
+    // The retry of a plain parent reuses its children too, but is rare after a success.
+    const hasFailed = known?.status.kind === 'found' && known.status.value.outcome !== 'succeeded';
+    const isResumable = hasFailed || known?.isResumable !== false;
     if (parent.phase === 'absent' || findNeed({ isFinished: parent.finished, isResumable }) === undefined) return false;
     const holder = this.#findHolder(parent) ?? parent;
     // Stop at a cycle, which deleting and resubmitting ids can form.

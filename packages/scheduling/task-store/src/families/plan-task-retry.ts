@@ -71,7 +71,9 @@ async function planCorrection(log: TaskLog, correction: Correction, request: Ret
   );
   const undone = new Set(lost.map(([, { undoes }]) => undoes));
   const disowned = calls.filter(({ name }) => undone.has(readKeyStep(name)));
-  const { restarted, held } = correctCalls(calls, correction, request.keep === true || request.repeatCaught === true);
+  const { restarted, held } = correctCalls(calls, correction, {
+    keep: request.keep === true || request.repeatCaught === true,
+  });
   const result = { undoSteps: lost.map(([name]) => name), named: [...disowned, ...restarted].map(({ name }) => name) };
   const unchecked = [...new Set([...restarted, ...disowned.filter(({ undo }) => undo === 'begun')])];
   const undos = planRetry({ taskId, kind, calls: unchecked }, { fresh: true, force: request.force });

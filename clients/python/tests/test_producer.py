@@ -158,7 +158,7 @@ def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
     with pytest.raises(ReeveError, match="cannot be combined"):
         task.retry(fresh=True, repeat_caught=True)
     retried = task.retry(fresh=True)
-    assert (retried["taskId"], retried["discard"]) == (task.id, [])
+    assert (retried["taskId"], retried["kept"]) == (task.id, [])
     task.send_signal("approve", 3)
     assert task.result() == 3
 

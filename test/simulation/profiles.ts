@@ -1,6 +1,7 @@
 import { SeededRandom } from '@reeve/simulator';
 import { STORE_FAULTS } from './blobs/simulated-store.ts';
 import { drawOrder } from './orders/generate.ts';
+import { compileOrder, hasCodeChange } from './orders/order.ts';
 import { ACTIONS, type ActionName, isKeyOf, type Plan, type Step, targetsFor } from './plan.ts';
 import { DEFAULT_SETUP, type Setup } from './setup.ts';
 import { generatePatternPlan, generateSwarmPlan } from './swarm/generate.ts';
@@ -364,16 +365,13 @@ function generateOrderPlan(seed: number): Plan {
     draw({ everyMs: 1e9, fromMs: atMs, untilMs: atMs + 1, isPrompt: true, weights: { [action]: 1 } })[0] as Step;
   const orders = Array.from({ length: ORDERS }, (_, task) => {
     const step = drawOne('order', random.integer(0, 200));
-    return { ...step, params: { ...step.params, task }, program: drawOrder(seed, task) };
+    const program = drawOrder(seed, task);
+    // The operator of an order whose code changes usually waits for the second release.
+    const waits = hasCodeChange(compileOrder(program, 'durable')) && random.happens(0.7);
+    return { ...step, params: { ...step.params, task, ...(waits && { waitMs: 700 }) }, program };
   });
-  const upgrades = targetsFor(setup, 'upgrade').map((target) => ({
-    ...drawOne('upgrade', random.integer(50, 600)),
-    target,
-  }));
-  const faults = [
-    ...ORDER_FAULTS.filter(() => random.happens(0.4)).flatMap(draw),
-    ...(random.happens(0.6) ? upgrades : []),
-  ];
+  const upgrades = targetsFor(setup, 'upgrade').map((target) => ({ ...drawOne('upgrade', random.integer(100, 700)), target }));
+  const faults = [...ORDER_FAULTS.filter(() => random.happens(0.4)).flatMap(draw), ...(random.happens(0.8) ? upgrades : [])];
   return { setup, steps: [...orders, ...faults].sort((a, b) => a.atMs - b.atMs) };
 }
 

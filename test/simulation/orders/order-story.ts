@@ -43,7 +43,7 @@ const CHOICES = {
   retries: [0, 0, 0, 1],
   /** One digit for each manual retry. */
   ways: [111, 111, 111, 11, 121, 212, 222, 311, 131, 411, 141, 511, 1111],
-  flags: [1, 1, 1, 1, 1, 1, 1, 1, 2, 12, 3, 4, 14, 41, 5, 15, 51, 6, 7, 8, 18],
+  flags: [...Array<number>(20).fill(1), 2, 12, 3, 4, 14, 41, 5, 15, 51, 6, 7, 8, 18],
   /** The flag with which the operator answers a refusal. */
   override: [0, 0, 0, 2, 2, 2, 3, 4, 5, 6, 7],
   from: [0, 0, 1, 2],

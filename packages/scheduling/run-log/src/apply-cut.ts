@@ -73,7 +73,8 @@ function decideFate(call: Call, cut: Cut, repeated: ReadonlySet<string>): Fate {
   const again = isUndone(call) || (follows && (isWait || (call.repeatable === true && !keep))) ? 'renew' : 'reset';
   if (follows && !keep) return again;
   const repeatsCaught = failuresFrom === 0;
-  const isUnfollowed = call.settled !== true && (order ?? failuresFrom) >= failuresFrom;
+  // Only its task says that a child is settled. The plan has kept every failure before the cut.
+  const isUnfollowed = call.settled !== true && (order === undefined || order >= Math.max(failuresFrom, at));
   const isReopened = call.thrown === true || (repeatsCaught ? kind !== 'signal' : isUnfollowed);
   if (state === 'failed' ? isReopened : isFailure(call) || isUndone(call)) return again;
   if (follows) return state === 'open' && kind !== 'child' ? again : 'keep';

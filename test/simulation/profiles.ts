@@ -370,8 +370,14 @@ function generateOrderPlan(seed: number): Plan {
     const waits = hasCodeChange(compileOrder(program, 'durable')) && random.happens(0.7);
     return { ...step, params: { ...step.params, task, ...(waits && { waitMs: 700 }) }, program };
   });
-  const upgrades = targetsFor(setup, 'upgrade').map((target) => ({ ...drawOne('upgrade', random.integer(100, 700)), target }));
-  const faults = [...ORDER_FAULTS.filter(() => random.happens(0.4)).flatMap(draw), ...(random.happens(0.8) ? upgrades : [])];
+  const upgrades = targetsFor(setup, 'upgrade').map((target) => ({
+    ...drawOne('upgrade', random.integer(100, 700)),
+    target,
+  }));
+  const faults = [
+    ...ORDER_FAULTS.filter(() => random.happens(0.4)).flatMap(draw),
+    ...(random.happens(0.8) ? upgrades : []),
+  ];
   return { setup, steps: [...orders, ...faults].sort((a, b) => a.atMs - b.atMs) };
 }
 

@@ -26,7 +26,8 @@ import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.t
 import { type Call, type Commit, isHanging, type Violation } from './history.ts';
 import { checkLedger } from './orders/check-ledger.ts';
 import type { OrderInstruction } from './orders/order.ts';
-import { noteOutcomes, ORDER_ACTIONS } from './orders/order-story.ts';
+import { ORDER_ACTIONS } from './orders/order-story.ts';
+import { noteOutcomes } from './orders/outcomes.ts';
 import { checkOutbox } from './outbox/check-outbox.ts';
 import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
 import { Recorder } from './recorder.ts';

@@ -54,7 +54,8 @@ class OrderGenerator {
     const op = depth === DEPTH_MAX ? 'charge' : this.#random.pick(this.#features);
     if (op === 'fallback' || op === 'choice' || op === 'change')
       return this.#draw(op, [this.#toBranch(this.#drawFailing('charge')), this.#toBranch(this.#draw('charge'))]);
-    if (op === 'all') return this.#draw(op, [this.#drawPart(depth + 1), this.#drawPart(depth + 1), this.#draw('charge')]);
+    if (op === 'all')
+      return this.#draw(op, [this.#drawPart(depth + 1), this.#drawPart(depth + 1), this.#draw('charge')]);
     if (op === 'guard' && this.#random.happens(0.2)) return this.#draw(op, [this.#draw('charge'), this.#draw('bug')]);
     return this.#draw(op, op === 'guard' || op === 'child' ? this.drawBody(depth + 1) : []);
   }

@@ -124,7 +124,8 @@ class Checkout {
     const items = listItems(body.slice(0, body.indexOf(work)));
     recorder.provider.note(order, { kind: 'commit', items, isDone: false });
     await context.commit();
-    recorder.provider.note(order, { kind: 'commit', items, isDone: true });
+    const confirm = () => recorder.provider.note(order, { kind: 'commit', items, isDone: true });
+    await context.step(`${work.name}-receipt`, confirm, { repeatable: true });
   }
 
   #passBug(name: string, times: number | undefined): void {

@@ -6,7 +6,7 @@ import { actionsOn } from '../action.ts';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
 import type { Client } from '../workloads/client.ts';
-import { compileOrder, flatten, hasCodeChange, KINDS, listItems, type Order, type OrderInstruction } from './order.ts';
+import { compileOrder, flatten, hasCodeChange, KINDS, type Order, type OrderInstruction } from './order.ts';
 import type { Override } from './provider.ts';
 import { toWorkflow } from './workflow.ts';
 
@@ -96,19 +96,6 @@ function toAnswer(call: Promise<unknown>): Promise<string | undefined> {
     (error: unknown) =>
       ANSWERS.includes(codeOf(error) ?? '') || isUnknownStep(error) ? codeOf(error) : Promise.reject(error),
   );
-}
-
-/** Adds the outcome of each run to the ledger. */
-export function noteOutcomes({ orders, ledger, provider }: Recorder): void {
-  for (const [taskId, { order, body }] of orders) {
-    const items = listItems(body);
-    for (const { status, end } of ledger.tasks.get(taskId)?.runs ?? []) {
-      if (status?.outcome === 'succeeded') provider.note(order, { kind: 'success', items }, end);
-      // A run that no worker has begun says nothing about the undos of the one before it.
-      else if (status !== undefined && status.outcome !== 'lost' && status.attempts > 0)
-        provider.note(order, { kind: 'failure', isUndoFailed: status.error?.undoFailed === true }, end);
-    }
-  }
 }
 
 class Desk {

@@ -1,4 +1,5 @@
 /* The steps of a plan that submit generated tasks, and that act on them as an operator would. */
+import { randomUUID } from 'node:crypto';
 import { deferred } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
@@ -134,7 +135,7 @@ export const OPERATOR_ACTIONS = {
     operator.withTask(client, task, (handle) =>
       client.reeve
         .task(handle.taskId)
-        .sendSignal(name === 0 ? 'afar' : 'gone', 0, { id: crypto.randomUUID() })
+        .sendSignal(name === 0 ? 'afar' : 'gone', 0, { id: randomUUID() })
         .catch((error: unknown) => {
           if (!isTaskOver(error)) throw error;
         }),

@@ -64,7 +64,8 @@ describe('durable handlers in real processes on Apache ZooKeeper', () => {
     await task.cancel({ by: 'ada' });
     const cancelled = { outcome: 'cancelled', cancellation: { by: 'ada' } };
     expect(await Promise.all([task.finished(), child.finished()])).toMatchObject([cancelled, cancelled]);
-    await task.retry();
+    await expect(task.retry()).rejects.toMatchObject({ code: 'retry_refused' });
+    await task.retry({ keep: true });
     await suspendedFor(child, 'awaiting_signal');
     await child.sendSignal('approve', 'bob');
     await task.sendSignal('ship', 'by sea');

@@ -45,9 +45,9 @@ describe('a wait that has lost a race', () => {
       ({ waitForSignal, step }) => Promise.any(new Set<unknown>([waitForSignal('a', APPROVE), step('w', () => 1)])),
     ],
     [
-      'a chain against an async function',
-      ({ waitForSignal, sleep }) =>
-        Promise.race([waitForSignal('a', APPROVE).then(Boolean), (async () => sleep('s', '1h'))()]),
+      'context.race() of a chain against an async function',
+      ({ waitForSignal, sleep, race }) =>
+        race([waitForSignal('a', APPROVE).then(Boolean), (async () => sleep('s', '1h'))()]),
     ],
     [
       'a callback that sets only its own variables',
@@ -60,27 +60,10 @@ describe('a wait that has lost a race', () => {
         return Promise.race([waitForSignal('a', APPROVE).then(read), sleep('s', '1h')]);
       },
     ],
-    ['an async function', (context) => Promise.race([ask(context, 'a'), context.sleep('s', '1h')])],
     [
-      'nested async functions that return the wait after a step',
-      ({ waitForSignal, sleep, step }) => {
-        const notify = async () => step('notify', () => 1).then(async () => waitForSignal('a', APPROVE));
-        return Promise.any([(async () => await notify())(), sleep('s', '1h')]);
-      },
-    ],
-    [
-      'an async function that begins the wait after its loss',
-      (context) => Promise.race([context.sleep('late', '80m').then(() => ask(context, 'a')), context.sleep('s', '1h')]),
-    ],
-    [
-      'Promise.all',
-      ({ waitForSignal, sleep }) =>
-        Promise.race([Promise.all([waitForSignal('a', APPROVE), waitForSignal('other')]), sleep('s', '1h')]),
-    ],
-    [
-      'a race inside a race',
-      ({ waitForSignal, sleep }) =>
-        Promise.race([Promise.race([waitForSignal('a', APPROVE), sleep('long', '9d')]), sleep('s', '1h')]),
+      'context.race() inside another',
+      ({ waitForSignal, sleep, race }) =>
+        race([race([waitForSignal('a', APPROVE), sleep('long', '9d')]), sleep('s', '1h')]),
     ],
   ])('consumes nothing: %s', async (_, race) => {
     const flow: Flow = async (context) => {
@@ -93,6 +76,30 @@ describe('a wait that has lost a race', () => {
       result: 'yes',
       rejectedSignals: [{ wait: 'a' }],
     });
+  });
+
+  test.each<[string, Flow]>([
+    ['an async function', (context) => Promise.race([ask(context, 'a'), context.sleep('s', '1h')])],
+    [
+      'nested async functions that return the wait after a step',
+      ({ waitForSignal, sleep, step }) => {
+        const notify = async () => step('notify', () => 1).then(async () => waitForSignal('a', APPROVE));
+        return Promise.any([(async () => await notify())(), sleep('s', '1h')]);
+      },
+    ],
+    [
+      'Promise.all',
+      ({ waitForSignal, sleep }) =>
+        Promise.race([Promise.all([waitForSignal('a', APPROVE), waitForSignal('other')]), sleep('s', '1h')]),
+    ],
+  ])('fails the task if a native race cannot close it: %s', async (_, race) => {
+    const flow: Flow = async (context) => {
+      await race(context);
+      await context.sleep('between', '1d');
+      return (await context.waitForSignal('b', { ...APPROVE, timeout: '1d' }))?.payload;
+    };
+    const { error } = await run(flow, { signals });
+    expect(error).toMatchObject({ code: 'step_invalid', message: expect.stringContaining('context.race()') });
   });
 
   test('leaves a signal to a later wait if its async function has been in several races', async () => {
@@ -121,7 +128,7 @@ describe('a wait that has lost a race', () => {
   test('does not keep a task from succeeding if it begins after the handler has returned', async () => {
     const flow: Flow = async (context) => {
       const loser = context.step('notify', () => {}).then(() => ask(context, 'a'));
-      return Promise.race([loser, 'cached']);
+      return context.race([loser, 'cached']);
     };
     expect((await run(flow)).result).toBe('cached');
   });
@@ -164,44 +171,17 @@ describe('a wait that has lost a race', () => {
     expect((await run(flow, { signals: [{ name: 'approve', wait, after: '60h' }] })).result).toBe(2);
   });
 
-  test.each([
-    ['1d', ['release']],
-    ['9d', []],
-  ] as const)(
-    'warns, and runs its finally block if its timeout of %s passes before the task ends',
-    async (timeout, ran) => {
-      const flow: Flow = async ({ waitForSignal, sleep, step }) => {
-        const hold = async () => {
-          try {
-            return await waitForSignal('a', { ...APPROVE, timeout });
-          } finally {
-            await step('release', () => {});
-          }
-        };
-        await Promise.race([hold(), sleep('patience', '1h')]);
-        await sleep('between', '2d');
-        return (await waitForSignal('b', APPROVE))?.payload;
-      };
-      const { result, steps, log } = await run(flow, { signals });
-      expect([result, steps.flatMap(({ kind, name }) => (kind === 'step' ? name : []))]).toEqual(['yes', ran]);
-      expect(log.match(/has lost a race/g)).toHaveLength(1);
-    },
-  );
-
-  test.each(['then', 'finally'] as const)('stays open if its %s() callback sets a variable', async (method) => {
+  test.each(['then', 'finally'] as const)('with keepOpen still calls its %s() callback', async (method) => {
     const flow: Flow = async ({ waitForSignal, sleep }) => {
       let isDone = false;
-      const approval = waitForSignal('approve')[method](() => {
+      const approval = waitForSignal('approve', { keepOpen: true })[method](() => {
         isDone = true;
       });
       await Promise.race([approval, sleep('patience', '1h')]);
       for (let poll = 0; !isDone && poll < 3; poll += 1) await sleep(`poll ${poll}`, '45m');
       return isDone;
     };
-    expect(await run(flow, { signals })).toMatchObject({
-      result: true,
-      log: expect.stringContaining('sets a variable'),
-    });
+    expect((await run(flow, { signals })).result).toBe(true);
   });
 
   test('stays open while other code awaits it', async () => {
@@ -257,7 +237,7 @@ describe('sendSignal() with wait', () => {
 
   test('finds a wait closed that has lost a race', async () => {
     const race = toHandler(async (context) => {
-      await Promise.race([context.step('work', () => 1), context.waitForSignal('a', APPROVE), ask(context, 'hidden')]);
+      await Promise.race([context.step('work', () => 1), context.waitForSignal('a', APPROVE)]);
       return ask(context, 'b');
     });
     const { reeve, stop } = await startReeve({ handlers: { race } });

@@ -76,6 +76,24 @@ test('a retry that is cancelled in front of an interrupted fallback leaves the f
   expect(tried).toEqual(['card', 'invoice', 'invoice']);
 }, 60_000);
 
+test('a retry does not pass an interrupted step whose undo is due and that has been renamed', async () => {
+  const tried: string[] = [];
+  let name = 'charge';
+  const order = durableHandler({
+    async run(_: null, { step, taskId }): Promise<void> {
+      const cancel = ({ signal }: StepContext) =>
+        Promise.all([once(signal, 'abort'), reeve.task(taskId).cancel({ force: true })]);
+      await step(name, (own) => tried.push(name) > 1 || cancel(own), { undo: () => {} });
+    },
+  });
+  const reeve = await startWorker({ handlers: { order } });
+  const task = await reeve.submit('order', null);
+  await task.finished();
+  name = 'pay';
+  await task.retry();
+  expect([(await task.finished()).error?.code, tried]).toEqual(['step_changed', ['charge']]);
+}, 60_000);
+
 test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card', 'invoice'] }])(
   'the retry after a forced cancellation keeps a fallback with the children $children',
   async ({ children }) => {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import { stepCountIs, streamText, type ToolSet, tool } from 'ai';
@@ -54,7 +55,7 @@ function createShop(orders = ['A']) {
   return { paid, outage, model, deploy };
 }
 
-const answer = (...names: readonly string[]) => names.map((name) => ({ name }));
+const answer = (...names: readonly string[]) => names.map((name) => ({ name, id: randomUUID() }));
 
 describe('after a deployment', () => {
   describe.each<[string, Code]>([

@@ -141,7 +141,7 @@ function cutCall(entry: JournalEntry, { fate, renewed, triedAfter }: CallCut): J
     const { after: _, order: __, ...outcome } = entry;
     return { ...outcome, kept: true };
   }
-  const { name, kind, startedAt, undoable, failedTries, signals } = entry;
+  const { name, kind, after, startedAt, undoable, failedTries, signals } = entry;
   const generation = fate === 'renew' ? renewed : entry.generation;
   if (kind === 'sleep' || (kind === 'signal' && generation === undefined)) return undefined;
   return {
@@ -152,7 +152,10 @@ function cutCall(entry: JournalEntry, { fate, renewed, triedAfter }: CallCut): J
     ...(signals && { signals }),
     ...(generation !== undefined && { generation }),
     ...(fate === 'reset' && undoable && { undoable }),
-    ...(fate === 'reset' && triedAfter !== undefined && { triedAfter }),
+    // A step whose undo is due keeps its place if it can, so that a replay has to reach it.
+    ...(fate === 'reset' &&
+      triedAfter !== undefined &&
+      (undoable && after === triedAfter ? { after } : { triedAfter })),
     ...(failedTries && { failedTries: failedTries.slice(-PAST_TRIES_MAX) }),
     startedAt,
   };

@@ -34,6 +34,33 @@ export class CallPromise<T> extends Promise<T> {
     });
   }
 
+  /** Implements `context.race()`. Unlike in a native race, any promise can make a wait lose, also from an outer race. */
+  static raceAll(items: readonly unknown[]): Promise<unknown> {
+    const members = items.filter((item) => item instanceof CallPromise);
+    let [hasEnded, isListening] = [false, true];
+    const update = () => {
+      if (isListening === !(hasEnded || race.isLost)) return;
+      isListening = !isListening;
+      for (const member of members) member.#count(isListening ? 1 : -1);
+    };
+    const race = new CallPromise<unknown>((resolve, reject) => {
+      const end = (settle: (outcome: unknown) => void) => (outcome: unknown) => {
+        hasEnded = true;
+        update();
+        settle(outcome);
+      };
+      for (const item of items) {
+        if (item instanceof CallPromise) {
+          item.#subscribe();
+          item.#markRaced();
+          item.#derive(end(resolve), end(reject));
+        } else Promise.resolve(item).then(end(resolve), end(reject));
+      }
+    });
+    race.onChange = update;
+    return race;
+  }
+
   /** Whether each subscriber was a race that has ended. A new subscriber makes it false again. */
   get isLost(): boolean {
     return this.isObserved && this.#subscribers === 0;
@@ -96,11 +123,4 @@ export class CallPromise<T> extends Promise<T> {
     if (this.#source !== undefined) this.#source.#count(wasLost ? 1 : -1);
     this.onChange?.();
   }
-}
-
-/** Implements `context.race()`. Unlike in a native race, any promise can make a wait lose. */
-export function race(items: readonly unknown[]): Promise<unknown> {
-  return Promise.race(
-    items.map((item) => (item instanceof CallPromise ? item : new CallPromise((resolve) => resolve(item)))),
-  );
 }

@@ -9,7 +9,7 @@ import { withCallLimits } from '../handler/call-limits.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
-import { race } from './call-promise.ts';
+import { CallPromise } from './call-promise.ts';
 import { CodeChanges } from './code-changes.ts';
 import { DurableChildren } from './durable-children.ts';
 import { DurableSteps } from './durable-steps.ts';
@@ -305,7 +305,8 @@ export class DurableAttempt {
       submit: (handler, payload, options) => work((call) => openChildren().submit(call, { handler, payload, options })),
       all: (items) => replay.expose(openChildren().all(items)),
       race: (items: readonly unknown[]) => {
-        if (Array.isArray(items) && items.length > 0) return race(items);
+        replay.hasRaced = true;
+        if (Array.isArray(items) && items.length > 0) return CallPromise.raceAll(items);
         const message =
           "race() requires a list of promises, as in race([waitForSignal('stop'), sleep('pause', '1d')]).";
         return replay.expose(Promise.reject(misuse('step_invalid', message)));

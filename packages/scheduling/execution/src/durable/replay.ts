@@ -101,6 +101,8 @@ export class Replay {
   readonly unheeded = new Map<string, { readonly wait: string; readonly order: number }>();
   /** The outcome that the latest call follows. */
   lastCallAfter = 0;
+  /** Whether a branch may have lost a race: the handler has called `race()`, or a call has ended while another was open. */
+  hasRaced = false;
   /** The latest failure that the handler has received, unless a recorded step that stays in place follows it. */
   unfollowedFailure: number | undefined;
   /** The subject of `leaveToOtherCode`. */
@@ -127,8 +129,6 @@ export class Replay {
   #requiredCalls = 0;
   /** Those of them that are waits. One that has lost a race may never end. */
   readonly #requiredSignalWaits = new Set<CallPromise<unknown>>();
-  /** Whether a call has ended while another was open. Until then, no branch can have lost a race. */
-  #hasRaced = false;
   #requiresWaits = false;
   #isHandingOver = false;
   #deferral: { readonly end: ReplayEnd; readonly dueAt: number } | undefined;
@@ -326,7 +326,7 @@ export class Replay {
   readonly #closeCall = (): void => {
     this.#openCalls -= 1;
     this.#hasWithheldOutcome ||= this.over.aborted;
-    this.#hasRaced ||= this.#openCalls > 0;
+    this.hasRaced ||= this.#openCalls > 0;
     this.order.notify();
   };
 
@@ -589,7 +589,7 @@ export class Replay {
     }
     const dropped = end.kind === 'returned' && !this.#isCancelled ? this.#findDroppedSleep() : undefined;
     if (dropped !== undefined) return this.fail(dropped);
-    this.#requiresWaits = !this.#hasRaced;
+    this.#requiresWaits = !this.hasRaced;
     if (end.kind === 'returned' && !this.gate.isOpen) await this.gate.enter(this.over);
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
     // waits.

@@ -1,6 +1,6 @@
 /* Reads the record of a workflow as the log of a run, and writes the plan of a retry back as entries. */
 
-import { type Call, isFailure, type PlannedCall } from '@reeve/run-log';
+import { type Call, isFailure, isUndone, type PlannedCall } from '@reeve/run-log';
 import type { ChildLink, FamilyEntry, FamilyRecord, JournalEntry, StepEnd, TaskId } from '@reeve/tasks';
 import { sortTopologically } from './dependencies.ts';
 import { StepLinks } from './step-links.ts';
@@ -89,6 +89,9 @@ function toWaitCall(name: StepName, context: Context): Call {
 function toTaskCall({ link, dependsOn }: { link: ChildLink; dependsOn: readonly string[] }, context: Context): Call {
   const { record, links, hasAllDependencies } = context;
   const call = readTask(link, context);
+  // The run has stopped before it could replace an undone task, and its clean-up steps have reacted to that.
+  const isStopped = record.list('end', readKeyStep(link.key)).at(-1)?.state === 'stopped';
+  if (isStopped && call.state === 'succeeded' && isUndone(call)) return { ...call, state: 'interrupted', dependsOn };
   const isCut = link.run < record.run && !links.keepsFailures(readKeyStep(link.key));
   if (!isCut || !isFailure(call) || context.tasks.get(link.taskId)?.settled) return { ...call, dependsOn };
   return { ...call, state: 'interrupted', settled: false, dependsOn: hasAllDependencies ? dependsOn : [] };

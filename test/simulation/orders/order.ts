@@ -106,6 +106,8 @@ interface Scope {
   /** Whether another branch pays if this one fails. Without an undo, it may then fail only by being declined. */
   readonly isReplaceable?: boolean;
   readonly isParallel?: boolean;
+  /** Whether a `catch` block of this task surrounds it. */
+  readonly isGuarded?: boolean;
   /** Whether a `catch` block may refund here after a bug. */
   readonly hasBug?: boolean;
 }
@@ -149,6 +151,8 @@ function compile(instruction: OrderInstruction, scope: Scope): Work | undefined 
   const { op, args, body } = instruction;
   const { name, kind } = scope;
   if (ONLY_IN[op]?.includes(kind) === false) return undefined;
+  // A plain handler has no replay, which could notice that a fix skips its refund.
+  if (op === 'bug' && kind === 'plain' && scope.isGuarded) return undefined;
   if (scope.bill !== undefined && !isAllowedInBranch(op, scope)) return undefined;
   switch (op) {
     case 'charge':
@@ -210,7 +214,7 @@ function toEffect({ op, args, bills }: Pick<Effect, 'op' | 'args' | 'bills'>, sc
 
 function compileGuard({ args, body }: OrderInstruction, scope: Scope): Work {
   const { name } = scope;
-  const guarded = compileAll(body, scope);
+  const guarded = compileAll(body, { ...scope, isGuarded: true });
   const hasBug = guarded.some((work) => flatten([work]).some(({ op }) => op === 'bug'));
   const place = { ...scope, name: `${name}-refund`, cover: 'none', hasBug } as const;
   const refund = toEffect({ op: 'refund', args, bills: listBills(guarded) }, place);
@@ -242,6 +246,6 @@ function withCover(work: Work, cover: Cover): Work {
 function compileChild({ args, body }: OrderInstruction, scope: Scope): Child {
   const kind = KINDS[args.kind ?? 0] ?? 'durable';
   const undo = scope.kind === 'plain' ? undefined : args.undo;
-  const inner = compileAll(body, { ...scope, kind, isRoot: false, cover: toCover(scope, undo) });
+  const inner = compileAll(body, { ...scope, kind, isRoot: false, isGuarded: false, cover: toCover(scope, undo) });
   return { op: 'child', name: scope.name, kind, undo, body: inner };
 }

@@ -1,3 +1,4 @@
+import { readHandler, type Task } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import { flatten, listItems, type Order } from './order.ts';
@@ -5,6 +6,7 @@ import { flatten, listItems, type Order } from './order.ts';
 /** Adds the outcome of each run of an order to the ledger. */
 export function noteOutcomes(recorder: Recorder): void {
   const { orders, ledger, provider } = recorder;
+  for (const task of ledger.tasks.values()) noteLoneRetries(task, recorder);
   for (const [taskId, { order, body }] of orders) {
     for (const { status, end } of ledger.tasks.get(taskId)?.runs ?? []) {
       if (status === undefined || end === undefined) continue;
@@ -15,6 +17,19 @@ export function noteOutcomes(recorder: Recorder): void {
       if (renamesBrokenCharge({ order, body }, end, recorder))
         provider.note(order, { kind: 'override', override: 'anything' }, end);
     }
+  }
+}
+
+/** A bulk retry reruns the failed children of a plain parent that has gone on. Nothing says whether it has replaced them. */
+function noteLoneRetries({ spec, runs }: Task, { ledger, provider }: Recorder): void {
+  const parent = ledger.tasks.get(spec.parent ?? '');
+  if (parent === undefined || readHandler(parent) !== 'order-plain') return;
+  for (const { isRetry, specs, start } of runs) {
+    const { retried } = (specs[0]?.spec ?? {}) as { readonly retried?: { readonly resumedBy?: object } };
+    const owner = parent.runs.findLast((run) => run.start.position < start.position);
+    const hasFailed = (owner?.end ?? start).position < start.position && owner?.status?.outcome !== 'succeeded';
+    if (isRetry && retried?.resumedBy === undefined && !hasFailed)
+      provider.note(spec.tags?.order ?? '', { kind: 'override', override: 'anything' }, start);
   }
 }
 

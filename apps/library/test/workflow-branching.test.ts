@@ -112,7 +112,7 @@ test.each([{}, { shards: 1 }])(
   },
 );
 
-test('a retry with a corrected definition runs the changed and the new steps, and those after them', async () => {
+test('a retry with a corrected definition runs the new steps, and repeats a changed one on request', async () => {
   const steps = {
     fetch: { task: act('fetch') },
     build: { after: 'fetch', task: act('build', 1) },
@@ -125,7 +125,9 @@ test('a retry with a corrected definition runs the changed and the new steps, an
     build: { task: act('build', 2), after: 'fetch' },
     mail: { after: 'ship', task: act('mail') },
   };
-  expect(await run(['mail'], { workflow: { version: 3, steps: fixed } })).toBe('failed: build(2) ship mail');
-  expect(await run([], { workflow: { version: 3, steps: fixed } })).toBe('succeeded: mail');
+  const workflow = { version: 3, steps: fixed } as const;
+  await expect(run([], { workflow })).rejects.toMatchObject({ code: 'retry_refused' });
+  expect(await run(['mail'], { workflow, from: 'build' })).toBe('failed: build(2) ship mail');
+  expect(await run([], { workflow })).toBe('succeeded: mail');
   expect(await readStates()).toBe('succeeded succeeded succeeded succeeded');
 });

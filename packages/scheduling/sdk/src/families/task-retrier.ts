@@ -25,7 +25,7 @@ const CHECKS_IN_FLIGHT = 16;
 const KEY_WAIT_MS = 2_000;
 
 /** Ignores that another client has retried or deleted a task. */
-export const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
+const ignoreChanged = ignoreCodes('task_not_finished', 'task_unknown');
 
 export interface RetryRequest extends CallOptions {
   readonly flags: PlanRequest;

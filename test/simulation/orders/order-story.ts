@@ -68,7 +68,9 @@ export const ORDER_ACTIONS = {
     const order = { order: `${params.task}`, body: compileOrder(program, kind) };
     const taskId = await submit(client.reeve, order, params);
     client.recorder.orders.set(taskId, order);
-    await new Desk(client, { ...order, taskId }, params).attend();
+    const desk = new Desk(client, { ...order, taskId }, params);
+    await desk.attend();
+    await desk.finishStragglers();
   }),
 } as const;
 
@@ -123,6 +125,13 @@ class Desk {
       if ((await this.#retry(way, flag)) !== 'retry_refused') continue;
       if (override === 0 || (await this.#retry(way, FLAGS[override] ?? 'none')) === 'retry_refused') return;
     }
+  }
+
+  /** The child of a plain parent can outlive the order, and wait for other code. */
+  async finishStragglers(): Promise<void> {
+    const find = () =>
+      this.#recorder.ledger.unfinished.values().find(({ spec }) => spec.tags?.order === this.#order.order);
+    for (let task = find(); task !== undefined; task = find()) await this.#finish(task.id as TaskId, this.#order);
   }
 
   async #follow(run: number): Promise<TaskStatus> {

@@ -130,3 +130,13 @@ describe('the crash test catches', () => {
     expect(await crashTest(careful, { crashTest: { setup, verify } })).toMatchObject({ result: 1, crashes: 2 });
   });
 });
+
+test('crashTest does not compare a step that has an undo with its namesake before a restart', async () => {
+  const monthly = durableHandler({
+    run: async (month: number, { step, restart }) => {
+      await step('charge', () => month, { undo: () => {} });
+      return month < 2 ? restart(month + 1) : month;
+    },
+  });
+  expect((await runHandler(monthly, 1, { crashTest: true })).result).toBe(2);
+});

@@ -30,6 +30,11 @@ export class StepProbe {
     this.#phase = 'after';
   }
 
+  /** A step of the next round may have the same name, but is another step. */
+  onRestart(): void {
+    this.#earlier = undefined;
+  }
+
   async run(run: () => unknown): Promise<unknown> {
     const outcome = (async () => run())();
     const earlier = this.#earlier;

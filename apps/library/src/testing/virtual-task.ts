@@ -223,6 +223,7 @@ export class VirtualTask implements ReplayHooks {
       const advice = 'To test a loop that never ends, set "stopAfter" or "cancelAfter".';
       throw new ReeveError({ code: 'invalid_argument', advice }, `The handler has restarted ${RESTARTS_MAX} times.`);
     }
+    this.#options.probe?.onRestart();
     this.earlierCalls.push(this.calls);
     this.calls = [];
     this.#entries.clear();

@@ -239,6 +239,8 @@ describe('a log written by 2065e32 (if this fails, see CONTRIBUTING.md)', () => 
       await query(connect, 'handlers resume held');
       await query(connect, `tasks start ${ids.delayed} ${ids.betweenRetries}`);
       await query(connect, `tasks retry ${ids.failedThenMended}`);
+      // The primary resumes the failed step, which needs the rights that an upgrade applies.
+      await query(connect, 'access apply');
       await query(connect, `workflows retry ${ids.flowFailed} --keep`);
       const tasks = await untilTasksMatch({
         inPausedQueue: succeeded('paused'),

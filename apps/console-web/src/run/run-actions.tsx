@@ -51,9 +51,7 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
     'data-acts': 'immediately' as const,
   });
   const steps = userSteps(journal);
-  const starts = isWorkflow(spec.work)
-    ? []
-    : steps.flatMap(({ name, release, undoes }) => (undoes === undefined ? { name, release } : []));
+  const starts = isWorkflow(spec.work) ? [] : steps.filter(({ undoes }) => undoes === undefined);
   const { waits = [] } = task;
   const isDurable = steps.length > 0 || retry?.suspended !== undefined || isWorkflow(spec.work);
   const isDelayed = state === 'waiting' && retry?.suspended === undefined && earliestStart(task) > Date.now();
@@ -70,20 +68,7 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
           Retry
         </GuardedButton>
       )}
-      {(task.archived ?? (status && steps.length > 0 && !isWorkflow(spec.work))) && (
-        <GuardedButton
-          queues={queues}
-          onClick={() => setDialog({ fresh: true })}
-          {...(task.archived && { 'data-key': 'r' })}
-        >
-          Retry from start…
-        </GuardedButton>
-      )}
-      {status && !task.archived && starts.length > 0 && (
-        <GuardedButton queues={queues} onClick={() => setDialog({ from: starts.at(-1)?.name })}>
-          Retry from step…
-        </GuardedButton>
-      )}
+      <RepeatButtons task={task} hasSteps={steps.length > 0} lastStep={starts.at(-1)?.name} onClick={setDialog} />
       {isDelayed && (
         <GuardedButton queues={queues} look="primary" data-key="s" {...immediately('start')}>
           Run now
@@ -134,6 +119,32 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
       )}
       {dialog === 'signal' && <SignalDialog taskId={taskId} waits={waits} onSent={finish} onClose={close} />}
       {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
+    </>
+  );
+}
+
+interface RepeatButtonsProps {
+  readonly task: TaskReport;
+  readonly hasSteps: boolean;
+  readonly lastStep: string | undefined;
+  readonly onClick: (flags: RetryFlags) => void;
+}
+
+/** The retries that repeat recorded work. A workflow has them in its timeline. */
+function RepeatButtons({ task: { archived, status, spec }, hasSteps, lastStep, onClick }: RepeatButtonsProps) {
+  const queues = [spec.queue];
+  return (
+    <>
+      {(archived ?? (status && hasSteps && !isWorkflow(spec.work))) && (
+        <GuardedButton queues={queues} onClick={() => onClick({ fresh: true })} {...(archived && { 'data-key': 'r' })}>
+          Retry from start…
+        </GuardedButton>
+      )}
+      {status && !archived && lastStep !== undefined && (
+        <GuardedButton queues={queues} onClick={() => onClick({ from: lastStep })}>
+          Retry from step…
+        </GuardedButton>
+      )}
     </>
   );
 }

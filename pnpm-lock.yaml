@@ -197,9 +197,6 @@ importers:
       '@types/node':
         specifier: 26.6.13
         version: 26.6.13
-      acorn:
-        specifier: ^8.19.2
-        version: 8.19.2
       ajv:
         specifier: ^8.21.0
         version: 8.21.0
@@ -727,6 +724,9 @@ importers:
       '@ai-sdk/react':
         specifier: 4.0.217
         version: 4.0.217(react@19.3.1)(zod@4.7.4)
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/run-log
       '@reeve/testkit':
         specifier: workspace:*
         version: link:../../packages/testing/testkit
@@ -1046,6 +1046,9 @@ importers:
       '@reeve/configuration':
         specifier: workspace:*
         version: link:../../coordination/configuration
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../sdk
@@ -1058,9 +1061,6 @@ importers:
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
-      acorn:
-        specifier: 8.19.2
-        version: 8.19.2
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
@@ -1076,6 +1076,15 @@ importers:
       zod:
         specifier: 4.7.4
         version: 4.7.4
+
+  packages/scheduling/run-log:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
 
   packages/scheduling/scheduler:
     dependencies:
@@ -1130,6 +1139,9 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler
@@ -1179,6 +1191,9 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler
@@ -1188,6 +1203,9 @@ importers:
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
 
   packages/scheduling/tasks:
     dependencies:
@@ -1206,6 +1224,9 @@ importers:
       '@reeve/base':
         specifier: workspace:*
         version: link:../../foundation/base
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks

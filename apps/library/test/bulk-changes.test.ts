@@ -12,7 +12,7 @@ test('cancelling durable parents together with their children runs the compensat
       try {
         await (await context.submit('unserved', null, { childKey: 'ship' })).result();
       } catch (error) {
-        await context.step('undo', () => undone.push(order));
+        await context.step('undo', () => undone.push(order), { cancellable: false });
         throw error;
       }
     },
@@ -33,7 +33,7 @@ test('a repeated cancellation skips the tasks of a clean-up, at any depth', asyn
       try {
         await context.waitForSignal('never');
       } finally {
-        await (await context.submit('undo', null, { childKey: 'undo' })).result();
+        await (await context.submit('undo', null, { childKey: 'undo', detach: true })).result();
       }
     },
   });
@@ -62,7 +62,7 @@ test.each(['child', 'shard'])(
     atTestEnd(stop);
     const task = await (kind === 'child' ? reeve.submit('parent') : reeve.submit('child', null, { shards: 1 }));
     await task.finished();
-    await task.retry();
+    await task.retry({ fresh: true });
     await task.result();
     expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 0, leftOut: { children: 1 } });
     expect(await reeve.tasks.delete({ state: 'succeeded' })).toMatchObject({ done: 2 });
@@ -105,20 +105,18 @@ test('a retry by filter leaves out a superseded task with its child, and retries
   const latest = await ask();
   await latest.finished();
   const children = await reeve.tasks.retry({ handler: 'refund' }, { dryRun: true });
-  expect(children).toMatchObject({ tasks: 1, leftOut: { superseded: 1 } });
+  expect(children).toMatchObject({ tasks: 0, leftOut: { superseded: 1, refused: 1 } });
   expect(await reeve.tasks.retry({ since: 0 })).toMatchObject({ done: 1, failed: 0, leftOut: { superseded: 2 } });
   expect(await reeve.find({ handler: 'turn', unique: 'chat' })).toMatchObject({ taskId: latest.taskId });
 });
 
-test('the retry of a parent names a child that its sibling has superseded, and runs only the sibling', async () => {
+test('the retry of a parent keeps the failure of a child that its sibling has superseded, and runs only the sibling', async () => {
   const ran: unknown[] = [];
-  const children: string[] = [];
   const child = (name: unknown) => Promise.reject(new Error(`run ${ran.push(name)}`));
   const parent = durableHandler({
     run: async (_, { submit }) => {
       for (const name of ['old', 'new']) {
         const task = await submit('child', name, { childKey: name, unique: { key: 'key', latestOnly: true } });
-        children.push(task.taskId);
         await task.finished();
       }
       throw new Error('incomplete');
@@ -128,8 +126,7 @@ test('the retry of a parent names a child that its sibling has superseded, and r
   atTestEnd(stop);
   const task = await reeve.submit('parent');
   await task.finished();
-  const retried = await task.retry();
-  expect(retried.warning).toContain(`superseded them: ${children[0]}.`);
+  await task.retry();
   await task.finished();
   expect(ran).toEqual(['old', 'new', 'new']);
 });

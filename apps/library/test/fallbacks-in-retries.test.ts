@@ -12,10 +12,10 @@ test.each([
   { force: true, hasUndo: true, cancelledIn: ['ship', 'ship'], tries: INVOICED },
   { force: true, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
   { force: false, hasUndo: false, cancelledIn: ['invoice'], tries: [...INVOICED, 'invoice'] },
-  { force: false, hasUndo: true, cancelledIn: ['invoice'], tries: [...INVOICED, 'undo', 'card'] },
+  { force: false, hasUndo: true, cancelledIn: ['invoice'], tries: [...INVOICED, 'undo', 'wallet'] },
   { force: false, hasUndo: true, cancelledIn: ['ship'], tries: [...INVOICED, 'undo', 'invoice'] },
 ])(
-  'the retry of a cancelled task repeats a caught failure only if all later work was undone: %j',
+  'the retry of a cancelled task repeats a caught failure only if nothing in place follows it: %j',
   async ({ force, hasUndo, cancelledIn, tries }) => {
     const tried: string[] = [];
     let retries = 0;
@@ -76,6 +76,24 @@ test('a retry that is cancelled in front of an interrupted fallback leaves the f
   expect(tried).toEqual(['card', 'invoice', 'invoice']);
 }, 60_000);
 
+test('a retry does not pass an interrupted step whose undo is due and that has been renamed', async () => {
+  const tried: string[] = [];
+  let name = 'charge';
+  const order = durableHandler({
+    async run(_: null, { step, taskId }): Promise<void> {
+      const cancel = ({ signal }: StepContext) =>
+        Promise.all([once(signal, 'abort'), reeve.task(taskId).cancel({ force: true })]);
+      await step(name, (own) => tried.push(name) > 1 || cancel(own), { undo: () => {} });
+    },
+  });
+  const reeve = await startWorker({ handlers: { order } });
+  const task = await reeve.submit('order', null);
+  await task.finished();
+  name = 'pay';
+  await task.retry();
+  expect([(await task.finished()).error?.code, tried]).toEqual(['step_changed', ['charge']]);
+}, 60_000);
+
 test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card', 'invoice'] }])(
   'the retry after a forced cancellation keeps a fallback with the children $children',
   async ({ children }) => {
@@ -108,35 +126,6 @@ test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card
     await task.retry();
     await task.result();
     expect(tried).toEqual(['card', 'invoice']);
-  },
-  60_000,
-);
-
-test.each([
-  { later: 'invoice', tries: ['card', 'invoice'] },
-  { later: 'report', tries: ['card', 'report', 'card'] },
-])(
-  'after an error of the handler, a retry repeats a failed child only if it has no alternative: $later',
-  async ({ later, tries }) => {
-    const tried: string[] = [];
-    const pay = (name: string) => {
-      if (tried.push(name) === 1) throw new Error('declined');
-    };
-    const order = durableHandler({
-      async run(_: null, { step, submit }): Promise<void> {
-        const { outcome } = await (await submit('pay', 'card', { childKey: 'card' })).finished();
-        if (later === 'invoice' && outcome !== 'succeeded') await step('invoice', () => pay(later));
-        await step('report', () => later === 'report' && pay(later));
-        throw new Error('no address');
-      },
-    });
-    const reeve = await startWorker({ handlers: { order, pay } });
-    const task = await reeve.submit('order', null);
-    await task.finished();
-    const { warning = '' } = await task.retry();
-    expect(warning.includes('keeps the failure of a child')).toBe(later === 'invoice');
-    await task.finished();
-    expect(tried).toEqual(tries);
   },
   60_000,
 );

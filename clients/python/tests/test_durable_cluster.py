@@ -19,7 +19,7 @@ from typing import Any
 import pytest
 
 import reeve_tasks
-from reeve_tasks import Chunk, Reeve, Reset, Task
+from reeve_tasks import Chunk, Reeve, ReeveError, Reset, Task
 
 from . import durable_app as app
 from .cluster import Cluster, Console, eventually, find_free_port
@@ -69,8 +69,8 @@ def test_scenarios(cluster: Cluster, reeve: Reeve, tmp_path: Path, flags: tuple[
     worker = start_worker(cluster, QUEUE, *flags, module="durable_scenarios")
     tasks = [reeve.submit(one.handler, str(tmp_path / one.handler.name), queue=QUEUE) for one in SCENARIOS]
     for scenario, task in zip(SCENARIOS, tasks, strict=True):
-        for signal in scenario.signals:
-            task.send_signal(*signal)
+        for number, signal in enumerate(scenario.signals):
+            task.send_signal(*signal, id=str(number))
         if effect := scenario.cancels_after:
             path = tmp_path / scenario.handler.name
             eventually(lambda task=task: len(read_steps(cluster, task)) == 3, f"{path} sleeps after {effect}")
@@ -80,7 +80,8 @@ def test_scenarios(cluster: Cluster, reeve: Reeve, tmp_path: Path, flags: tuple[
         error = status.get("error", {})
         assert (error.get("code"), status.get("result")) == (scenario.error, scenario.result), (name, error)
         assert scenario.message in error.get("message", ""), name
-        assert read_effects(tmp_path / name) == scenario.effects, name
+        effects = ("--processes" in flags and scenario.effects_if_killed) or scenario.effects
+        assert read_effects(tmp_path / name) == effects, name
         if scenario.steps is not None:
             assert {step["name"]: step["state"] for step in read_steps(cluster, task)} == scenario.steps, name
         if name == "writes":
@@ -184,7 +185,7 @@ def run_order(reeve: Reeve, queue: str, path: Path, trap: Trap, on_submit: Calla
     task = reeve.submit(app.order, str(path), queue=queue)
     on_submit(task)
     for bid in (1, 2, 3):
-        task.send_signal("bid", bid)
+        task.send_signal("bid", bid, id=str(bid))
     error = task.finished(WAIT)["error"]
     assert (error["message"], error.get("undoFailed")) == ("ValueError: ('seat', [1, 2], 'ship')", None)
     assert trap.sprung.wait(60)
@@ -260,9 +261,11 @@ def test_hands_over_in_the_middle_of_a_step(cluster: Cluster, reeve: Reeve, tmp_
         start_worker(cluster, queue)
     console.restart()
     if then == "cancel":
-        assert task.finished(WAIT)["outcome"] == "cancelled"
+        eventually(Path(f"{path}.stopped").exists, "the step is asked to stop")
     Path(f"{path}.go").touch()
-    if then != "cancel":
+    if then == "cancel":
+        assert task.finished(WAIT)["outcome"] == "cancelled"
+    else:
         assert (task.result(WAIT), read_text(task)) == (["held", "next"], ["a", "b"])
     assert read_effects(path) == ["hold", "undo" if then == "cancel" else "next"]
     assert cluster.cli("tasks", "logs", task.id).count("has moved to another console") == 1
@@ -276,7 +279,13 @@ def test_a_manual_retry_resumes(cluster: Cluster, reeve: Reeve, tmp_path: Path) 
     task = reeve.submit(app.repairable, str(tmp_path / "effects"), queue=app.STABLE_QUEUE)
     assert task.finished(WAIT)["error"]["cause"]["name"] == "ZeroDivisionError"
     (tmp_path / "effects.go").touch()
-    cluster.cli("tasks", "retry", task.id)
+    with pytest.raises(ReeveError) as refused:
+        task.retry()
+    error = refused.value
+    assert (error.code, error.reason) == ("retry_refused", "work_in_place")
+    assert [call["name"] for call in error.in_place or ()] == ["mail"]
+    assert [call["name"] for call in task.retry(keep=True, dry_run=True)["kept"]][:1] == ["mail"]
+    task.retry(keep=True)
     assert task.result(WAIT) == "pay"
     assert read_effects(tmp_path / "effects") == ["seat", "mail", "release", "seat", "pay"]
 
@@ -477,6 +486,18 @@ def test_cancels_a_hung_handler(cluster: Cluster, reeve: Reeve, tmp_path: Path, 
     task.cancel()
     assert task.finished("30s")["error"]["code"] == "cancelled"
     assert read_effects(path) == ["hang", "undo"]
+    worker.kill()
+
+
+@pytest.mark.long
+def test_a_cancellation_waits_for_the_thread_of_a_step(cluster: Cluster, reeve: Reeve, tmp_path: Path) -> None:
+    queue, path = new_queue(), tmp_path / "effects"
+    worker = start_worker(cluster, queue)
+    task = reeve.submit(app.outlasts_cancellation, str(path), queue=queue)
+    eventually(path.exists, "the step runs")
+    task.cancel()
+    assert task.finished(WAIT)["outcome"] == "cancelled"
+    assert read_effects(path) == ["begin", "charge", "refund charge"]
     worker.kill()
 
 

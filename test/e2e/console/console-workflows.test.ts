@@ -63,17 +63,20 @@ describe('a workflow over HTTP', () => {
     expect(await it.ask(`/workflows/${taskId}/retry`, { from: 'nothing' })).toMatchObject({
       status: 400,
       code: 'invalid_argument',
-      detail: expect.stringContaining('"nothing"'),
-      advice: expect.stringContaining('list, each, last, clean'),
+      detail: expect.stringMatching(/"nothing".*"list", "each", "last", "clean"/),
     });
-    expect(await it.ask(`/workflows/${taskId}/retry`, {})).toEqual({
-      taskId,
-      done: 'retried',
-      cleanUps: [{ taskId, step: 'clean' }],
-      warning: expect.stringContaining('--fresh'),
+    expect(await it.ask(`/workflows/${taskId}/retry`, {})).toMatchObject({
+      status: 409,
+      code: 'retry_refused',
+      reason: 'work_in_place',
+      inPlace: [{ taskId, name: 'clean' }],
+      advice: expect.stringContaining('--keep'),
     });
+    const plan = { taskId, reopen: [{ name: 'each[2]', childId: failure }], discard: [], kept: [{ name: 'clean' }] };
+    const retry = (body: object) => it.ask(`/workflows/${taskId}/retry`, { keep: true, ...body });
+    expect(await retry({ dryRun: true })).toMatchObject({ ...plan, done: 'planned' });
+    expect(await retry({})).toMatchObject({ ...plan, done: 'retried' });
     await it.ask(`/tasks/${taskId}?waitMs=30000`);
-    // An item has two tasks now, and the later one counts.
     const good = (name: string) => ({ name, state: 'succeeded' });
     await stepsAre(taskId, [good('list'), { ...good('each'), tasks: { succeeded: 4 } }, good('last'), good('clean')]);
 
@@ -84,7 +87,7 @@ describe('a workflow over HTTP', () => {
     const ours = entries.filter(({ call }) => call.includes('workflows'));
     expect(ours.map(({ call, about }) => [call, about])).toEqual([
       ['POST /workflows/{id}/retry', { id: taskId, from: 'last' }],
-      ['POST /workflows/{id}/retry', { id: taskId }],
+      ['POST /workflows/{id}/retry', { id: taskId, keep: true }],
       ['POST /workflows', { workflow: 'numbers', queue: 'default' }],
     ]);
   });

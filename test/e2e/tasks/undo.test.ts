@@ -60,7 +60,7 @@ describe('a durable handler in a child process', () => {
     expect([outcome, error?.message]).toEqual(['failed', expect.not.stringContaining('undo')]);
     const undone = ['refund undefined', 'release RESERVE', 'release RESERVE'];
     expect(takeLog()).toEqual(['reserve', 'mail', 'charge', ...undone]);
-    await task.retry();
+    await task.retry({ keep: true });
     await untilWaiting(task);
     await task.cancel({ by: 'ada' });
     expect(await task.finished()).toMatchObject({ outcome: 'cancelled', cancellation: { by: 'ada' } });
@@ -75,7 +75,10 @@ describe('a durable handler in a child process', () => {
     expect((await task.finished()).error?.message).toBe(
       'The task was cancelled by ada; the undo of step "charge" did not complete: refund is down',
     );
-    expect((await task.steps()).entries.filter(({ cleanUp }) => cleanUp)).toMatchObject([{ undoes: 'charge' }]);
+    expect((await task.steps()).entries.filter(({ undoes }) => undoes)).toMatchObject([
+      { undoes: 'charge', state: 'failed' },
+      { undoes: 'reserve', state: 'succeeded' },
+    ]);
   });
 
   test('cleans up and undoes a cancelled task whose replay outlasts the grace period', async () => {

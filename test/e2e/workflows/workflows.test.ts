@@ -112,7 +112,7 @@ describe('a workflow', () => {
       });
       const first = (await reeve.list({ parent: run.taskId, tags: { step: 'first' } })).tasks[0]?.taskId;
 
-      await reeve.workflows.retry(run.taskId);
+      await reeve.workflows.retry(run.taskId, { keep: true });
       const [before, behind] = (await run.result({ timeoutMs: 30_000 })) as readonly string[];
       expect(
         (await reeve.list({ parent: run.taskId, tags: { step: 'first' } })).tasks.map(({ taskId }) => taskId),
@@ -123,8 +123,7 @@ describe('a workflow', () => {
       expect([again[0] === before, again[1] === behind]).toEqual([true, false]);
       await expect(reeve.workflows.retry(run.taskId, { from: 'forth' })).rejects.toMatchObject({
         code: 'invalid_argument',
-        message: expect.stringContaining('"forth"'),
-        facts: { advice: expect.stringContaining('first, second, third, undo') },
+        message: expect.stringMatching(/"forth".*"first", "second", "third", "undo"/),
       });
     },
     TEST_MS,

@@ -1,4 +1,5 @@
 /* The steps of a plan that submit generated tasks, and that act on them as an operator would. */
+import { randomUUID } from 'node:crypto';
 import { deferred } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
@@ -72,7 +73,7 @@ export const OPERATOR_ACTIONS = {
       operator.afterFinish(client, task, async (handle) => {
         if (waitMs > 0) await sleep(waitMs);
         const options = { fresh: fresh === 1 };
-        const retry = () => client.call('retry', handle, options);
+        const retry = () => client.retryAnyway(handle, options);
         if (rival > 0) await Promise.all([retry(), rival === 1 ? retry() : client.change('delete', handle)]);
         else if (
           byFilter === 0 ||
@@ -112,7 +113,7 @@ export const OPERATOR_ACTIONS = {
         await client.finished(handle);
         await sleep(waitMs);
         if (deletes === 1) return client.change('delete', handle);
-        return client.call('retry', handle, { fresh: fresh === 1, by: RIVAL_PREFIX + client.recorder.now().position });
+        return client.retryAnyway(handle, { fresh: fresh === 1, by: RIVAL_PREFIX + client.recorder.now().position });
       }),
   ),
 
@@ -134,7 +135,7 @@ export const OPERATOR_ACTIONS = {
     operator.withTask(client, task, (handle) =>
       client.reeve
         .task(handle.taskId)
-        .sendSignal(name === 0 ? 'afar' : 'gone', 0)
+        .sendSignal(name === 0 ? 'afar' : 'gone', 0, { id: randomUUID() })
         .catch((error: unknown) => {
           if (!isTaskOver(error)) throw error;
         }),

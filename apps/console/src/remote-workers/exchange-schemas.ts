@@ -9,39 +9,14 @@ const name = z.unknown().describe('Identifies the call on every replay.');
 const options = z.record(z.string(), z.unknown()).optional().describe('The options of the call, as in the SDK.');
 const child = z.string().describe('From the answer to the submit.');
 
-const route = z
-  .strictObject({
-    branches: z
-      .array(z.string())
-      .describe('Identifies each piece of code on the stack that the handler can skip, outer ones first.'),
-    isUnwinding: z.boolean().exactOptional().describe('In a finally block, or in a branch that must end with a throw.'),
-    search: z
-      .string()
-      .exactOptional()
-      .describe("The innermost loop's branch, if the call's outcome may end that loop."),
-    batch: z
-      .strictObject({ loop: z.string(), call: z.string() })
-      .exactOptional()
-      .describe("Otherwise that loop's branch, and what identifies the call in each turn."),
-  })
-  .describe('Without it, the call counts as an alternative to any earlier failure.');
-
-const site = z
-  .strictObject({
-    place: z
-      .enum(['plain', 'clean-up', 'catch', 'unknown'])
-      .describe('"clean-up": in a finally block, or in a catch block that throws. "catch": in another catch block.'),
-    isInFailureBranch: z.boolean().exactOptional().describe('In conditional code that leads to a throw.'),
-    loops: z.array(z.string()).exactOptional().describe('Identifies each loop on the stack.'),
-    route: route.exactOptional(),
-  })
+const inAll = z
+  .literal(true)
   .optional()
-  .describe('Where the code makes the call. Default: unknown.');
+  .describe('It begins with the next `all` or `race`, and gets no answer of its own.');
 
 const work = {
-  site,
   undo: z.literal(true).optional().describe('The worker has a function that reverses it.'),
-  inAll: z.literal(true).optional().describe('It begins with the next `all`, and gets no answer of its own.'),
+  inAll,
 };
 
 const write = z
@@ -75,9 +50,11 @@ const call = z
       name,
       duration: z.unknown().optional(),
       until: z.unknown().optional(),
+      inAll,
     }),
-    z.strictObject({ id, do: z.literal('signal'), name, options }),
-    z.strictObject({ id, do: z.literal('changed'), name, options, site }),
+    z.strictObject({ id, do: z.literal('signal'), name, options, inAll }),
+    z.strictObject({ id, do: z.literal('changed'), name, options }),
+    z.strictObject({ id, do: z.enum(['commit', 'now']) }),
     z.strictObject({
       id,
       do: z.literal('submit'),
@@ -85,10 +62,11 @@ const call = z
       childKey: z.string().optional(),
       nth: z.int().min(1).optional().describe("Identifies a plain handler's child that has no key."),
       detach: z.boolean().optional(),
+      repeatable: z.boolean().optional(),
       trace: z.strictObject({ traceparent: z.string(), tracestate: z.string().exactOptional() }).optional(),
       ...work,
     }),
-    z.strictObject({ id, do: z.enum(['result', 'finished']), child, site }),
+    z.strictObject({ id, do: z.enum(['result', 'finished']), child }),
     z.strictObject({
       id,
       do: z.literal('cancel'),
@@ -101,7 +79,7 @@ const call = z
         })
         .optional(),
     }),
-    z.strictObject({ id, do: z.literal('all'), site, items: z.array(z.union([z.int(), child])) }),
+    z.strictObject({ id, do: z.enum(['all', 'race']), items: z.array(z.union([z.int(), child])) }),
     z.strictObject({ id, do: z.literal('write'), write }),
     z.strictObject({ id, do: z.literal('payload'), changes: z.unknown().optional() }),
     z.strictObject({
@@ -166,7 +144,10 @@ export const exchangeAnswer = z
           attempt: z.int(),
           idempotencyKey: z.string(),
           timeoutMs: z.number().optional().describe('Stop the function after this long, and report `timedOut`.'),
-          undo: z.object({ result: z.unknown().optional() }).optional().describe('Run the undo of the call.'),
+          undo: z
+            .object({ result: z.unknown().optional(), stepKey: z.string() })
+            .optional()
+            .describe('Run the undo of the call.'),
           stop: z.enum(['timed_out', 'cancelled']).optional(),
         }),
       )

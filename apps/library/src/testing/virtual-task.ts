@@ -4,7 +4,7 @@ import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeCon
 import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
 import type { RejectedSignal, RunDurableOptions, StepCharge } from './durable-run-types.ts';
-import { isTracked, OutsideWork, runUntracked } from './outside-work.ts';
+import { OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
 
@@ -25,8 +25,6 @@ export interface Crash extends JournalWrite {
 export interface VirtualTaskOptions extends Omit<RunDurableOptions, 'crashTest'> {
   readonly taskId: TaskId;
   readonly startedAt: number;
-  /** The same for all runs of one crash test. */
-  readonly codeId: string;
   readonly retry: LoadedJournal['retry'];
   readonly childAnswers: ChildAnswers;
   /** The payloads of the restarts that precede `steps`. */
@@ -70,12 +68,9 @@ export class VirtualTask implements ReplayHooks {
     const isRunning = () => this.#outside !== undefined;
     const isBusy = () => this.#running > 0 || childAnswers.isBusy || this.#outside?.isBusy === true;
     const findOpenWait = (name: string) => this.#findOpenWait(name);
-    this.#time = new VirtualTime({ ...options, isBusy, isRunning, findOpenWait, onCancel: () => this.cancel() });
+    const hooks = { isBusy, isRunning, findOpenWait, listEntries: () => this.#entries.values() };
+    this.#time = new VirtualTime({ ...options, ...hooks, onCancel: () => this.cancel() });
     childAnswers.onIdle = () => this.#time.tick();
-  }
-
-  get codeId(): string {
-    return this.#options.codeId;
   }
 
   get now(): number {
@@ -99,7 +94,6 @@ export class VirtualTask implements ReplayHooks {
   readonly pace: Pace = {
     afterMicrotasks: (callback) => this.#time.afterTurn(callback),
     pause: (ms, signal) => this.#time.pause(ms, signal),
-    isHandlerCode: isTracked,
     runHandler: (run) => {
       this.#outside?.close();
       this.#running = 0;
@@ -128,8 +122,8 @@ export class VirtualTask implements ReplayHooks {
 
   openJournal(attempt: RunningAttempt): Journal {
     this.calls.push([]);
-    const isOwn = this.#options.steps === undefined || this.earlierCalls.length > 0;
-    const origin = isOwn ? { author: { sourceHash: this.codeId }, isNew: this.calls.length === 1 } : {};
+    // Given steps may stem from other code.
+    const isNew = this.#options.steps === undefined || this.earlierCalls.length > 0;
     const whileOwned = async <T>(call: () => T): Promise<T> => {
       const value = attempt.ended ? undefined : call();
       return attempt.ended ? new Promise<never>(() => {}) : (value as T);
@@ -138,7 +132,7 @@ export class VirtualTask implements ReplayHooks {
       cancellation: this.#cancellation.signal,
       now: () => this.now,
       load: async () => ({
-        ...origin,
+        isNew,
         entries: this.steps,
         run: this.restarts.length,
         restarts: this.restarts.length,
@@ -229,6 +223,7 @@ export class VirtualTask implements ReplayHooks {
       const advice = 'To test a loop that never ends, set "stopAfter" or "cancelAfter".';
       throw new ReeveError({ code: 'invalid_argument', advice }, `The handler has restarted ${RESTARTS_MAX} times.`);
     }
+    this.#options.probe?.onRestart();
     this.earlierCalls.push(this.calls);
     this.calls = [];
     this.#entries.clear();

@@ -1,6 +1,6 @@
+import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk';
-import { findCleanUpSteps } from '@reeve/tasks/journal';
 import { stepCountIs, streamText, type ToolSet, tool } from 'ai';
 import { z } from 'zod';
 import { durableModel, durableTools } from '../../src/ai.ts';
@@ -55,7 +55,7 @@ function createShop(orders = ['A']) {
   return { paid, outage, model, deploy };
 }
 
-const answer = (...names: readonly string[]) => names.map((name) => ({ name }));
+const answer = (...names: readonly string[]) => names.map((name) => ({ name, id: randomUUID() }));
 
 describe('after a deployment', () => {
   describe.each<[string, Code]>([
@@ -148,6 +148,6 @@ describe.each<[string, Code['after']]>([
     const { paid, outage, deploy } = createShop(['broken']);
     outage.isOn = true;
     const run = await runHandler(deploy(after && { after }), null, { signals: answer(signal) });
-    expect([run.outcome, findCleanUpSteps(run.steps as never), paid]).toEqual(['failed', [], calls]);
+    expect([run.outcome, paid]).toEqual(['failed', calls]);
   });
 });

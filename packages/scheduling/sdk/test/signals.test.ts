@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
 import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
-import { DISCARDED_CALLS_ENTRY } from '@reeve/tasks/journal';
+import { RUN_END_ENTRY } from '@reeve/tasks/journal';
 import type { Reeve, ShareableTaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -68,9 +68,10 @@ describe('sendSignal()', () => {
 
   test('keeps the limit on pending signals among concurrent senders', async () => {
     const task = await reeve.submit('flow');
-    for (let sent = 0; sent < SIGNALS_PENDING_MAX - 3; sent += 1) await task.sendSignal('yes');
+    for (let sent = 0; sent < SIGNALS_PENDING_MAX - 3; sent += 1)
+      await task.sendSignal('yes', null, { id: `a${sent}` });
     const results = await Promise.all(
-      Array.from({ length: 5 }, () => task.sendSignal('yes').then(() => 'sent', codeOf)),
+      Array.from({ length: 5 }, (_, at) => task.sendSignal('yes', null, { id: `b${at}` }).then(() => 'sent', codeOf)),
     );
     expect(results.toSorted()).toEqual(['sent', 'sent', 'sent', 'signals_full', 'signals_full']);
   });
@@ -120,7 +121,7 @@ describe('a journal', () => {
     await task.retry();
     expect((await openJournal(task, 1)).opened).toMatchObject({
       record: { firstRun: 0 },
-      entries: [{ name: 'a' }, { name: DISCARDED_CALLS_ENTRY, value: [{ name: 'b' }] }],
+      entries: [{ name: 'a' }, { name: 'b', state: 'pending' }, { name: RUN_END_ENTRY }],
     });
     await stage.finish([task.taskId], { outcome: 'failed' });
     await task.retry({ fresh: true });

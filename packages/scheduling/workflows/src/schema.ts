@@ -1,5 +1,5 @@
 import { nearest } from '@reeve/base';
-import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId } from '@reeve/tasks';
+import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId, type Work } from '@reeve/tasks';
 import * as z from 'zod';
 import { isReference } from './reference.ts';
 import { DURATION_RULE, toWaitMs } from './step-settings.ts';
@@ -9,10 +9,11 @@ import {
   invalidWorkflow,
   type Reference,
   type Workflow,
+  WorkflowError,
   type WorkflowRun,
 } from './workflow.ts';
 
-const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output', 'undoes'] as const;
+const TASK_KEYS = ['each', 'parallel', 'failuresMax', 'envFrom', 'output', 'undoes', 'repeatable'] as const;
 const PERCENTAGE = /^(100|\d{1,2})%$/;
 const FAILURES_RULE = 'must be a number, or a percentage such as "5%"';
 
@@ -53,6 +54,7 @@ const step = z.strictObject({
   after: z.union([z.string(), z.array(z.string())], 'must be a step name or a list of step names').exactOptional(),
   afterAny: z.array(z.string(), 'must be a list of step names').min(1, 'requires a step name').exactOptional(),
   allowFailure: z.boolean('must be true or false').exactOptional(),
+  repeatable: z.boolean('must be true or false').exactOptional(),
   fallbackFor: z.string('must be the name of one step').exactOptional(),
   run: z.enum(['succeeded', 'finished', 'failed', 'unsuccessful']).exactOptional(),
   undoes: z.string('must be the name of one step').exactOptional(),
@@ -144,4 +146,14 @@ export function suggest(word: string, words: readonly string[]): string {
 
 export function quote(text: string): string {
   return JSON.stringify(text.slice(0, 200));
+}
+
+/** Returns the run in the payload of a stored workflow or fan-out, or undefined if no worker could run it. */
+export function readStoredRun(work: Work): WorkflowRun | undefined {
+  try {
+    return parseRun(work.kind === 'handler' ? work.payload : undefined);
+  } catch (error) {
+    if (error instanceof WorkflowError) return undefined;
+    throw error;
+  }
 }

@@ -28,10 +28,6 @@ const failedTry = stepTry.extend({
     .record(z.string(), z.unknown())
     .optional()
     .describe('The error\'s own properties, such as a response body. Requires the "payloads" right.'),
-  undone: z
-    .literal(true)
-    .optional()
-    .describe('It timed out in an earlier run, which then undid the step. Requires the "payloads" right.'),
 });
 
 const step = z
@@ -58,18 +54,14 @@ const step = z
       .describe('The try that succeeded, if it wrote output, waited for its limits or followed a failed one.'),
     undoable: z.literal(true).optional().describe('The step has an undo, and has had or may have had its effect.'),
     wasIdle: z.literal(true).optional().describe('It was interrupted before its first try or between two.'),
+    triedAfter: z.int().min(0).optional().describe('The outcome that its tries before a manual retry have followed.'),
     undoes: z.string().optional().describe('The step that this one undoes.'),
-    cleanUp: z
-      .literal(true)
-      .optional()
-      .describe('A step of a catch or finally block, or an undo that has not succeeded.'),
     generation: z
       .int()
       .min(0)
       .optional()
       .describe('How often a manual retry has given the step a new idempotency key.'),
     release: z.string().optional().describe('The release of the worker that recorded it.'),
-    sourceHash: z.string().optional().describe('Identifies the text of a handler that calls changed().'),
     takenOver: z.literal(true).optional().describe('It began on other code than the one that recorded it last.'),
     beganOn: z.string().optional().describe('The release that began it, if it was taken over or interrupted.'),
     signals: z.array(z.string()).optional().describe('The signals that a wait accepts.'),

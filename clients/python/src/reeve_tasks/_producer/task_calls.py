@@ -93,21 +93,20 @@ class TaskCalls:
         )
 
     async def retry(
-        self, *, fresh: bool, from_step: str | None, from_release: str | None, repeat_caught: bool, by: str | None
+        self, flags: dict[str, bool], *, from_step: str | None, from_release: str | None, by: str | None
     ) -> dict[str, Any]:
-        fields = without_none(
-            fresh=fresh, fromRelease=from_release, repeatCaught=repeat_caught or None, by=by, **{"from": from_step}
-        )
+        fields = {name: True for name, is_set in flags.items() if is_set}
+        fields |= without_none(fromRelease=from_release, by=by, **{"from": from_step})
         body, headers = dumps(to_value(fields, "option")), {"Idempotency-Key": new_task_id()}
         result = await self._write(Request("POST", f"{self._path}/retry", body, is_write=True, headers=headers))
-        del result["done"]
+        result.pop("done", None)
         task_id = result.pop("newTaskId", self.task_id)
-        return {"cleanUps": [], **result, "taskId": task_id}
+        return {**result, "taskId": task_id}
 
     def send_signal(
         self, name: str, payload: object, *, id: str | None, wait: str | dict[str, Any] | None, by: str | None
     ) -> Coroutine[Any, Any, bool]:
-        fields = {"payload": payload, **without_none(id=new_task_id() if id is None else id, wait=wait, by=by)}
+        fields = {"payload": payload, "requestId": new_task_id(), **without_none(id=id, wait=wait, by=by)}
         path = f"{self._path}/signals/{check_name(name, 'signal')}"
         request = Request("POST", path, dumps(to_value(fields, "signal")), is_write=True)
 

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import { findFinalFailure } from '@reeve/run-log';
 import { durableHandler } from '@reeve/sdk/handlers';
 import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
-import { findFinalFailure, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
 import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
-import type { HandlerSource } from '../durable/code-identity.ts';
 import { handBack } from '../durable/hand-back.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Replay } from '../durable/replay.ts';
@@ -24,6 +24,7 @@ import {
   type ExchangeReport,
   START_CALL,
 } from './exchange.ts';
+import { HostedPace } from './hosted-pace.ts';
 import { ProxyHandler } from './proxy-handler.ts';
 import { RemoteTries, toTryId } from './remote-tries.ts';
 
@@ -35,6 +36,8 @@ const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
 const CALL_BYTES = 500;
 /** The time to replay the worker's calls after a hand-over. A timeout before that would fail the attempt, not its step. */
 const CATCH_UP_MS = 5_000;
+/** How long a stopped step with an undo may run on. A thread cannot be stopped, and its undo must not overtake it. */
+const UNDOABLE_GRACE_MS = 5 * 60_000;
 const TAKE_OVER_NOTE =
   '[The task has moved to another console. Output may be missing here; each step keeps its own.]\n';
 
@@ -43,7 +46,6 @@ export interface HostedAttemptOptions {
   /** When a console delivered the attempt to its worker, in epoch milliseconds. */
   readonly startedAt: number;
   readonly requests: AttemptRequests;
-  readonly source: HandlerSource | undefined;
   readonly graceMs: number;
   readonly logger: Logger;
   /** Called when `answer` may have something new. */
@@ -70,7 +72,7 @@ export class HostedAttempt implements ExchangeHost {
   #isClosed = false;
 
   constructor(options: HostedAttemptOptions) {
-    const { spec, source, graceMs, logger, onChange } = options;
+    const { spec, graceMs, logger, onChange } = options;
     this.#options = options;
     const requests: AttemptRequests = {
       ...options.requests,
@@ -91,6 +93,7 @@ export class HostedAttempt implements ExchangeHost {
     // Fail the replay, not the pass that runs the undos. The replay repeats the misuse that failed the task, and the
     // worker's report of it may arrive after the undos have begun.
     const onMisuse = (error: Error) => (this.#replay?.undoesFor ?? this.#replay)?.fail(error);
+    const pace = new HostedPace(attempt.journal);
     this.#proxy = new ProxyHandler({
       attempt,
       tries: this.#tries,
@@ -101,13 +104,15 @@ export class HostedAttempt implements ExchangeHost {
       onGivenUp: () => StepExecution.findCaller(this.#replay as Replay)?.discard(),
       onAdopt: () => this.#continueTimeout(),
       takeOverTimeout: () => StepExecution.findCaller(this.#replay as Replay)?.takeOverTimeout(),
+      onUndoable: () => StepExecution.findCaller(this.#replay as Replay)?.extendGrace(UNDOABLE_GRACE_MS),
+      awaitHandler: (arrived) => pace.awaitHandler(this.#replay?.undoesFor ?? (this.#replay as Replay), arrived),
     });
     attempt.onAbort = (error) => {
       this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);
     };
     const proxy = durableHandler({ run: (_: unknown, context) => this.#proxy.run(context) });
     const timeoutLeftMs = Math.min(spec.timeoutMs, Math.max(CATCH_UP_MS, this.#timeoutLeftMs));
-    const replayHooks = { source, timeoutLeftMs, onPass: (replay: Replay) => this.#onPass(replay) };
+    const replayHooks = { timeoutLeftMs, pace, onPass: (replay: Replay) => this.#onPass(replay) };
     runHandler(
       attempt,
       new Map([[attempt.handler, Object.assign(proxy, { replayHooks }) as unknown as HostedHandler]]),
@@ -257,12 +262,8 @@ export class HostedAttempt implements ExchangeHost {
   }
 }
 
-/**
- * The outcomes that any replay receives unchanged, so that the worker need not wait for them. A manual retry may repeat the
- * clean-up of an earlier run.
- */
-function listRecorded({ entries, earlierRuns }: Replay) {
-  const cleanUp = new Set<number | undefined>([...(earlierRuns?.cleanUp ?? []), ...(earlierRuns?.suspected ?? [])]);
+/** The outcomes that any replay receives unchanged, so that the worker need not wait for them. */
+function listRecorded({ entries }: Replay) {
   let room = RECORDED_BYTES_MAX;
   const omitted: string[] = [];
   const toRecorded = ({ name, kind, value, signal }: JournalEntry) => {
@@ -280,7 +281,7 @@ function listRecorded({ entries, earlierRuns }: Replay) {
     return [recorded];
   };
   const recorded = entries.all
-    .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:') && !cleanUp.has(entry.order))
+    .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:'))
     .flatMap(toRecorded);
   return { recorded, omitted };
 }

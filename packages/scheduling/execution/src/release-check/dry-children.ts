@@ -1,8 +1,9 @@
+import { hash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { childId } from '@reeve/sdk/child-id';
 import type { ChildActivity, ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
 import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { toHash } from '../durable/order-log.ts';
-import { hasPayload } from '../durable/redone-steps.ts';
+import { toHash } from '../durable/journal-table.ts';
 import type { CheckedJournal, CheckedLink, ChildState, ReadChild } from './checked-task.ts';
 import type { ChangedChild, NewCall } from './judge-replay.ts';
 
@@ -39,8 +40,7 @@ export class DryChildren {
   /** Resolves to undefined if a worker would have to write or to wait. */
   async answer(request: ChildRequest): Promise<ChildAnswer | undefined> {
     if (request.do === 'submit') return this.#submit(request);
-    if (request.do === 'is_blocking' || request.do === 'retry_due_child') return { kind: 'done', value: false };
-    if (request.do === 'list_due_children') return { kind: 'done', value: [] };
+    if (request.do === 'is_blocking') return { kind: 'done', value: false };
     if (request.do === 'read_activity') return { kind: 'done', value: this.#toActivity(request.knownKeys) };
     if (request.do === 'find_rewound_run') return { kind: 'done', value: this.#findRun(request.key) };
     if (!('taskId' in request)) return undefined;
@@ -112,5 +112,10 @@ function findChange(spec: TaskSpec, task: Submit['task']): ChangedChild['what'] 
   if (work.handler !== task.handler) return 'handler';
   // A debounced submit and a restart replace the payload.
   if (spec.unique !== undefined || 'restarted' in spec) return undefined;
-  return hasPayload(work, JSON.stringify(task.payload ?? null)) ? undefined : 'payload';
+  const { payload = null, payloadBlob } = work;
+  const isSame =
+    payloadBlob === undefined
+      ? isDeepStrictEqual(JSON.parse(JSON.stringify(payload)), JSON.parse(JSON.stringify(task.payload ?? null)))
+      : payload !== null || payloadBlob.sha256 === hash('sha256', JSON.stringify(task.payload ?? null));
+  return isSame ? undefined : 'payload';
 }

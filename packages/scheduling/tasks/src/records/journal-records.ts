@@ -17,8 +17,6 @@ export interface ReceivedSignal {
 export interface CodeStamp {
   /** The release of the worker, if it has a name. */
   readonly release?: string;
-  /** Identifies the text of a handler that calls `changed()`. */
-  readonly sourceHash?: string;
 }
 
 /** One call of a step's function. Times are milliseconds since the epoch on the coordinators' clock. */
@@ -40,8 +38,6 @@ export interface FailedTry extends StepTry {
   readonly stack?: string;
   /** A bounded copy of the error's own properties, such as `status` and `responseBody`, without obvious credentials. */
   readonly fields?: Readonly<Record<string, unknown>>;
-  /** Marks a timed-out try of an earlier run, after which the step's `undo` has succeeded. */
-  readonly undone?: true;
 }
 
 /**
@@ -70,6 +66,15 @@ export interface JournalEntry extends CodeStamp {
    * while it is pending, and in some stored journals.
    */
   readonly order?: number;
+  /**
+   * The number of the last outcome that the handler had received when it made the call. Absent in a workflow, and after a
+   * manual retry until the handler makes the call again.
+   */
+  readonly after?: number;
+  /** Marks an outcome that a manual retry has retained by name, and that the handler has not received since. */
+  readonly kept?: true;
+  /** Marks a step that a manual retry may discard and run again. */
+  readonly repeatable?: true;
   /** When a sleep ends, a signal wait times out, or a step is tried again. */
   readonly wakeAt?: number;
   /** Number of failed tries of a step. */
@@ -82,13 +87,13 @@ export interface JournalEntry extends CodeStamp {
   readonly undoable?: true;
   /** Marks a step that a cancellation or limit has interrupted before its first try or between two, so that none was cut off. */
   readonly wasIdle?: true;
+  /** In a step that a manual retry has reopened: the last remaining outcome that its earlier tries have followed. */
+  readonly triedAfter?: number;
   /** The step that this one undoes. */
   readonly undoes?: string;
-  /** Marks a step of a `catch` or `finally` block, or an undo that has not succeeded. Set by `steps()`, and not stored. */
-  readonly cleanUp?: true;
   /** How often a manual retry has given the step a new idempotency key. 0 if it has repeated the step with its first key. */
   readonly generation?: number;
-  /** Marks a wait or a step that other code began than the one that `release` and `sourceHash` name. */
+  /** Marks a wait or a step that other code began than the one that `release` names. */
   readonly takenOver?: true;
   /** The release that began it, if other code has taken it over or a cancellation has interrupted it. */
   readonly beganOn?: string;

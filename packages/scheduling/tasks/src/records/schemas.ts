@@ -397,7 +397,7 @@ const checkpoint = z.object({
   payload: z.object({ json: z.string().exactOptional(), deflated: z.string().exactOptional() }).exactOptional(),
 });
 
-const codeStamp = { release: z.string().exactOptional(), sourceHash: z.string().exactOptional() };
+const codeStamp = { release: z.string().exactOptional() };
 
 const journal = z.object({
   ...codeStamp,
@@ -424,7 +424,6 @@ const failedTry = z.object({
   error: errorDetail,
   stack: z.string().exactOptional(),
   fields: z.record(z.string(), z.unknown()).exactOptional(),
-  undone: z.literal(true).exactOptional(),
 });
 
 const step = z.object({
@@ -436,14 +435,17 @@ const step = z.object({
   error: error.exactOptional(),
   errorProperties: z.record(z.string(), z.union([z.string(), z.number()])).exactOptional(),
   order: count.exactOptional(),
+  after: count.exactOptional(),
+  kept: z.literal(true).exactOptional(),
+  repeatable: z.literal(true).exactOptional(),
   wakeAt: z.number().exactOptional(),
   failures: count.exactOptional(),
   failedTries: z.array(failedTry).exactOptional(),
   lastTry: z.object(stepTry).exactOptional(),
   undoable: z.literal(true).exactOptional(),
   wasIdle: z.literal(true).exactOptional(),
+  triedAfter: count.exactOptional(),
   undoes: z.string().exactOptional(),
-  cleanUp: z.literal(true).exactOptional(),
   generation: count.exactOptional(),
   ...codeStamp,
   takenOver: z.literal(true).exactOptional(),

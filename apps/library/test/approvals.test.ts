@@ -128,7 +128,7 @@ describe('a wait that has lost a race', () => {
   test('does not keep a task from succeeding if it begins after the handler has returned', async () => {
     const flow: Flow = async (context) => {
       const loser = context.step('notify', () => {}).then(() => ask(context, 'a'));
-      return context.race([loser, 'cached']);
+      return context.race([loser, Promise.resolve('cached')]);
     };
     expect((await run(flow)).result).toBe('cached');
   });

@@ -206,7 +206,7 @@ test('a draining worker records the running step, and leaves the next one to ano
   const taskId = newTaskId() as TaskId;
   const childAnswers = new ChildAnswers({}, taskId);
   const retry = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
-  const task = new VirtualTask({ taskId, codeId: 'test', childAnswers, retry, startedAt: 0 });
+  const task = new VirtualTask({ taskId, childAnswers, retry, startedAt: 0 });
   const opened = jest.spyOn(task, 'openJournal');
   const pages = durableHandler({
     run: async (_: null, { step, attempt }) => {
@@ -227,7 +227,7 @@ test.each(['draining', 'session_lost'] as const)(
     const taskId = newTaskId() as TaskId;
     const childAnswers = new ChildAnswers({}, taskId);
     const retry = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
-    const task = new VirtualTask({ taskId, codeId: 'test', childAnswers, retry, startedAt: 0 });
+    const task = new VirtualTask({ taskId, childAnswers, retry, startedAt: 0 });
     const opened = jest.spyOn(task, 'openJournal');
     const stream = async ({ signal }: StepContext) => {
       if (opened.mock.calls.length === 1) opened.mock.lastCall?.[0].stop(reason);

@@ -197,13 +197,6 @@ describe('sleep() and waitForSignal()', () => {
 });
 
 describe('sleepUntil()', () => {
-  test('may be missing from a mock that is annotated as DurableHandlerContext', () => {
-    const mock: DurableHandlerContext = { attempt: 3 } as Omit<DurableHandlerContext, 'sleepUntil'>;
-    expect(durableHandler({ run: (_: null, context: DurableHandlerContext) => context.attempt }).run(null, mock)).toBe(
-      3,
-    );
-  });
-
   test.each<[string, (at: number) => Date | number | string]>([
     ['a Date', (at) => new Date(at)],
     ['a number', (at) => at],

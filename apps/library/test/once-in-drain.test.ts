@@ -41,7 +41,7 @@ test('drain() aborts an at-most-once task that waits for a child for drainMs', a
   const { reeve, connect, stop } = await startReeve({ handlers: { probe: () => {} } });
   atTestEnd(stop);
   const [charging, draining] = [deferred(), deferred()];
-  const charge = async (_: unknown, context: AttemptContext) => {
+  const charge = async (_: unknown, context: RunContext) => {
     charging.resolve();
     await draining.promise;
     await (await context.submit('receipt')).result();

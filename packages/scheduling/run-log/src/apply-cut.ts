@@ -85,7 +85,6 @@ function decideFate(call: Call, cut: Cut, repeated: ReadonlySet<string>): Fate {
 function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
   const record = classifyRecord(entry);
   const stays = (fate: Fate) => fate === 'stay' || fate === 'keep';
-  const unless = (isCut: boolean) => (isCut ? undefined : entry);
   switch (record.type) {
     case 'call':
       return cutCall(entry, {
@@ -101,13 +100,13 @@ function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
       return cutCall(entry, { fate: fate === 'renew' ? fate : 'reset', renewed: fates.toGeneration(ref) });
     }
     case 'undo':
-      return unless(entry.undoes === undefined || !stays(fates.ofEntry(record.of)));
+      return entry.undoes !== undefined && stays(fates.ofEntry(record.of)) ? entry : undefined;
     case 'failure':
-      return unless((entry.order ?? fates.at) >= fates.at);
+      return (entry.order ?? fates.at) < fates.at ? entry : undefined;
     case 'join':
     case 'joined-status': {
       const fate = fates.ofChild(toChildRef(parseRunKey(record.key).key));
-      return unless(record.type === 'join' ? fate === 'renew' : !stays(fate));
+      return (record.type === 'join' ? fate !== 'renew' : stays(fate)) ? entry : undefined;
     }
     case 'change':
       return cutChange(entry, fates);
@@ -121,7 +120,7 @@ function cutEntry(entry: JournalEntry, fates: Fates): JournalEntry | undefined {
       return undefined;
     case 'note':
       // A child that is discarded as a whole may get another payload.
-      return unless(entry.state === 'failed' || (fates.at === 0 && entry.name === PAYLOAD_ENTRY));
+      return entry.state === 'failed' || (fates.at === 0 && entry.name === PAYLOAD_ENTRY) ? undefined : entry;
     default:
       return unreachable(record);
   }

@@ -33,14 +33,20 @@ export interface KnownOutcome {
   readonly failure?: ChildSummary | undefined;
 }
 
+/** A new outcome, and its number in the order of delivery. */
+export interface Placed {
+  readonly order: number;
+  readonly hasFailed: boolean;
+}
+
 /** A call about a child. */
 export interface ChildCall<T> {
   /** Names the call on every replay. Calls with the same subject are numbered. */
   readonly subject: string;
   /** `wait`: a cancellation interrupts it. `change`: a replay must not repeat it. */
   readonly kind: 'submit' | 'wait' | 'change';
-  /** Called with the number of a new outcome, before that is recorded. */
-  readonly onPlaced?: (order: number, hasFailed: boolean) => Promise<unknown> | undefined;
+  /** Called before a new outcome is recorded. */
+  readonly onPlaced?: (placed: Placed) => Promise<unknown> | undefined;
   /** Called before each delivery of a failure. */
   readonly beforeFailure?: () => Promise<void>;
   /** The entry of a submit with an `undo`, which holds the number of its success. */
@@ -183,7 +189,7 @@ export class ChildOutcomes {
     const { turn, isInferred } = admission;
     if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(outcome);
     if (replay.over.aborted) return undefined;
-    const marking = child.onPlaced?.(turn.order, outcome.failure !== undefined);
+    const marking = child.onPlaced?.({ order: turn.order, hasFailed: outcome.failure !== undefined });
     if (marking !== undefined) await suspender.work(() => marking);
     if ('value' in stored) this.lastPlaced = { order: turn.order, value: stored.value, at };
     const isNewFailure = outcome.failure !== undefined && !outcome.isRestored;

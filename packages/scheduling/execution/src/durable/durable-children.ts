@@ -26,7 +26,7 @@ import { checkFlags } from './arguments.ts';
 import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from './call.ts';
 import { ChildLog } from './child-log.ts';
-import { ChildOutcomes, type Fetched, type KnownOutcome } from './child-outcomes.ts';
+import { ChildOutcomes, type Fetched, type KnownOutcome, type Placed } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
 import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
@@ -125,7 +125,7 @@ export class DurableChildren {
     };
     const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || record.state === 'begun' || (replay.gate.isOpen && !stop.aborted) ? place() : admit();
-    const onPlaced = (order: number, hasFailed: boolean) => (hasFailed ? log.receive([childKey], order) : undefined);
+    const onPlaced = ({ order, hasFailed }: Placed) => (hasFailed ? log.receive([childKey], order) : undefined);
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry: record.entry, onPlaced })
       .then((placement) => new DurableChild(this.#parent, { key, childKey }, placement));
@@ -202,7 +202,7 @@ export class DurableChildren {
       };
     };
     const subject = `all ${children.map(({ key }) => JSON.stringify(key)).join()}`;
-    const onPlaced = (order: number) => log.receive(failures, order);
+    const onPlaced = ({ order }: Placed) => log.receive(failures, order);
     const beforeFailure = async () => {
       for (const child of children.toReversed()) if (log.findFailure(child.childKey) !== undefined) await child.undo();
     };
@@ -350,7 +350,7 @@ class DurableChild extends ChildTask<unknown> {
         subject: `result ${this.key}`,
         kind: 'wait',
         fetch,
-        onPlaced: (order, hasFailed) => log.receive([this.childKey], hasFailed ? order : undefined),
+        onPlaced: ({ order, hasFailed }) => log.receive([this.childKey], hasFailed ? order : undefined),
         beforeFailure: () => this.undo(),
       });
     });

@@ -14,7 +14,7 @@ interface Wait<T> {
   readonly example: string;
   /** A wait that has begun keeps its end, so this must not validate what a replay passes for it. */
   readonly toRequest: (begun: JournalEntry | undefined) => WaitRequest;
-  readonly toValue: (entry: JournalEntry, isOvertaken: boolean) => T;
+  readonly toValue: (entry: JournalEntry, delivery: { readonly isOvertaken: boolean }) => T;
 }
 
 type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
@@ -44,7 +44,7 @@ export function createWaitMembers(replay: Replay): WaitMembers {
           if (begun === undefined) refuseUnheeded(replay, request);
           return request;
         },
-        toValue: ({ signal, answered, order = 0 }, isOvertaken) => {
+        toValue: ({ signal, answered, order = 0 }, { isOvertaken }) => {
           if (signal === undefined) return void replay.noteFailure();
           if (isOvertaken && options?.keepOpen !== true) {
             if (answered) replay.warn(describeOvertaken(name));
@@ -76,7 +76,7 @@ function wait<T>(replay: Replay, { name, example, toRequest, toValue }: Wait<T>)
       ? replay.place(call, recorded)
       : replay.waits.run({ ...request, interest, after: call.after }, overOrHalted.signal));
     if (entry.state !== 'succeeded') return interruption.hold(call, entry);
-    return toValue(entry, !promise.isRaced && replay.lastCallAfter > awaitedAfter);
+    return toValue(entry, { isOvertaken: !promise.isRaced && replay.lastCallAfter > awaitedAfter });
   };
   replay.track('wait', run, promise).then(outcome.resolve, outcome.reject);
   return promise;

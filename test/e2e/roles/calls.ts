@@ -19,10 +19,10 @@ type Methods<T> = { [Name in keyof T]: T[Name] extends (...args: never[]) => unk
 /** The SDK's sub-APIs, such as `schedules`. */
 type SubApi = Exclude<keyof Reeve & string, Methods<Reeve>>;
 
-/** Every SDK method that contacts a coordinator. `task` does not, and every role may `close`. */
+/** Every SDK method that contacts a coordinator. `task` does not, every role may `close`, and streams wrap `events`. */
 type CallName =
   | Exclude<Methods<Reeve>, 'task' | 'close'>
-  | `task.${Methods<ShareableTaskHandle> | 'events'}`
+  | `task.${Exclude<Methods<ShareableTaskHandle>, 'stream' | 'streamResponse'> | 'events'}`
   | { [Part in SubApi]: `${Part}.${Methods<Reeve[Part]>}` }[SubApi];
 
 const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
@@ -55,6 +55,8 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'task.result': ['vswmo', ({ session, done }) => session.task(done).result()],
   'task.steps': ['vswmo', ({ session, waiting }) => session.task(waiting).steps()],
   'task.events': ['vswmo', ({ session, done }) => Readable.from(session.task(done).events()).toArray()],
+  'task.payload': ['vswmo', ({ session, waiting }) => session.task(waiting).payload()],
+  'task.createToken': ['so', ({ session, waiting }) => session.task(waiting).createToken()],
   'task.sendSignal': ['so', ({ session, waiting }) => session.task(waiting).sendSignal('go')],
   'task.start': ['mo', ({ session, waiting }) => session.task(waiting).start()],
   'task.cancel': ['smo', ({ session, waiting }) => session.task(waiting).cancel()],
@@ -113,6 +115,7 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'rates.set': ['o', ({ session }) => session.rates.set({ key: 'api' }, '10/s')],
   'rates.list': ['vswmo', ({ session }) => session.rates.list()],
   'rates.remove': ['o', ({ session }) => session.rates.remove({ key: 'api' })],
+  'webhooks.secret': ['o', ({ session }) => session.webhooks.secret('https://example.com/hook')],
   'namespaces.create': ['o', ({ session, role }) => session.namespaces.create(`of-${role}`)],
   'namespaces.list': ['vswmo', ({ session }) => session.namespaces.list()],
   'namespaces.get': ['mo', ({ session }) => session.namespaces.get('spare')],

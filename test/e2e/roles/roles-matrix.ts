@@ -26,6 +26,8 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
     stage = await startStage((await start()).address);
     runners = new CommandRunners(stage);
     await runners.prepare();
+    // Only an operator can create the key of task tokens, which a console does when it starts.
+    await (stage.sessions.get('operator') as Reeve).task(stage.done).createToken();
   }, TEST_MS);
 
   describe('a command', () => {

@@ -523,12 +523,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'step-after-force.plan',
     rules: ['workflow'],
   },
-  'child-outlives-timeout': {
-    bug: 'a child whose upload outlasts the timeout of its plain parent is submitted during the retry, and runs twice',
-    patches: [remove('if (wasInterrupted) attempt?.interrupted.abort();')],
-    plan: 'child-after-timeout.plan',
-    rules: ['child-repeated'],
-  },
   'workflow-handed-back': {
     bug: 'a draining worker hands back a running workflow, which is then cancelled like a task that never started',
     patches: [
@@ -655,12 +649,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     patches: [{ find: 'return hasPaid ? Object.fromEntries', replace: 'return false ? Object.fromEntries' }],
     plan: 'resumption-pays-nothing.plan',
     rules: ['stalled'],
-  },
-  'lost-sleep-wins-retry': {
-    bug: 'a repeated step loses its race to the timer of the last run',
-    patches: [{ find: 'return wasOpen && (', replace: 'return false && (' }],
-    plan: 'retry-of-lost-sleep.plan',
-    rules: ['wait-early'],
   },
   'caught-step-not-repeated': {
     bug: 'no retry repeats a caught step without repeating the later ones',

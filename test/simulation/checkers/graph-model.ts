@@ -130,6 +130,7 @@ export class GraphModel {
     const isSeen = (run: Run | undefined): run is Run =>
       run?.status !== undefined &&
       run.status.outcome !== 'cancelled' &&
+      run.isDeletionRequested !== true &&
       !wasInterrupted(run) &&
       (stepRuns.get(`${frame.path}#`) ?? []).some(
         (owner) => startOf(owner) < startOf(run) && endOf(run) < endOf(owner) && owner.status?.outcome !== 'lost',
@@ -172,14 +173,16 @@ export class GraphModel {
     if (outcomes.includes(undefined) || outcomes.includes('cancelled')) return [failure];
     if (present.some((run) => this.#hasFailedUndo(`${frame.path}/${node.name}/`, run))) return [failure];
     // A resumed workflow that fails before the step with the open undo still has it.
-    if (!outcomes.includes('succeeded') && hasOpenUndo(node, frame, this.#subject)) return [failure];
+    const isOpen = (isCertain: boolean) =>
+      !outcomes.includes('succeeded') && hasOpenUndo(node, { ...frame, isCertain }, this.#subject);
+    if (isOpen(true)) return [failure];
     const answers = listItems(node).flatMap((item, at) =>
       hasSucceeded(runs[at]) ? [] : this.#mayPass(frame, node, { item, run: runs[at] as Run }),
     );
     const isTolerated = answers.length <= (node.failuresMax ?? 0);
     if (answers.includes('no') || (!isTolerated && !mayFail(frame.graph, node))) return [failure];
     if (answers.includes('later')) return [{ is: 'running', isBeingUndone: true }];
-    const doubts = answers.includes('maybe') ? [failure] : [];
+    const doubts = answers.includes('maybe') || isOpen(false) ? [failure] : [];
     if (!isTolerated) return [{ ...failure, is: 'allowed' }, ...doubts];
     const results = present.map(({ status }) => status?.result ?? null);
     return [{ is: 'succeeded', result: node.kind === 'each' ? results : results[0] }, ...doubts];

@@ -62,10 +62,15 @@ function isOpen({ node, undos, owners }: Undoable, run: Run, position: number): 
   return isDue && !undos.some((undo) => hasSucceeded(undo) && startOf(undo) > startOf(run) && endsWithin(undo));
 }
 
+/** Any other task than a plain one may have failed with nothing in place. */
+function hasLeftWork({ node: { kind } }: Undoable, run: Run): boolean {
+  return hasSucceeded(run) || ((kind === 'task' || kind === 'each') && hasBegun(run));
+}
+
 /** Whether a nested step has work inside whose undo is open at a position. A retry may then refuse to start the step over. */
 export function hasOpenUndo(
   { name, inner }: GraphNode,
-  { path, position }: { readonly path: string; readonly position: number },
+  { path, position, isCertain }: { readonly path: string; readonly position: number; readonly isCertain?: boolean },
   subject: Subject,
 ): boolean {
   if (inner === undefined) return false;
@@ -77,6 +82,7 @@ export function hasOpenUndo(
     const mayHaveBegun = undoable.work.filter((one) => hasBegun(one) || one.isRetry);
     const run = findLatest(mayHaveBegun, position);
     if (run === undefined || !isOpen(undoable, run, position)) return false;
+    if (isCertain && !hasLeftWork(undoable, run)) return false;
     const whole = findLatest(stepRuns.get(`/${outermost}#`) ?? [], startOf(run)) as Run;
     return !passes.some(startsWithin(startOf(whole), position));
   });
@@ -106,8 +112,7 @@ export function* checkOpenUndos(graph: Graph, subject: Subject): Generator<strin
     for (const [at, run] of work.entries()) {
       const previous = work[at - 1];
       if (previous === undefined || run.isRetry || !isOpen(undoable, previous, startOf(run))) continue;
-      // Any other task may have failed with nothing in place.
-      if (!hasSucceeded(previous) && !['task', 'each'].includes(undoable.node.kind)) continue;
+      if (!hasLeftWork(undoable, previous)) continue;
       // A nested workflow can submit a step after the retry, before the forced cancellation has reached it.
       const calls = retries.filter(startsWithin(startOf(previous), startOf(run)));
       if (calls.length > 0 && !calls.some(({ givesUpUndos }) => givesUpUndos))

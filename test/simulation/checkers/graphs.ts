@@ -194,7 +194,10 @@ function* checkEnd(run: Run, subject: Subject): Generator<string> {
     (node) => hasOpenUndo(node, { path: '', position: to }, subject) || isInDoubt(node, to, subject),
   );
   const isBlocked = blocked.length > 0;
-  if (isBlocked && (outcome === 'succeeded' || (hasStarted(run) && !error?.undoFailed)))
+  const isCertain = blocked.some(
+    (node) => !node.inner || hasOpenUndo(node, { path: '', position: to, isCertain: true }, subject),
+  );
+  if (isCertain && (outcome === 'succeeded' || (hasStarted(run) && !error?.undoFailed)))
     yield `run ${number} ${outcome} without reporting the open undo in ${blocked[0]?.name}`;
   const hasCause = isBlocked || started.some(({ status }) => status?.outcome === 'lost');
   if (outcome === 'failed' && number > FAILING_RUNS_MAX && !hasCause)

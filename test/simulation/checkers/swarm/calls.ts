@@ -207,7 +207,7 @@ function hasLostToFatalStep({ kind, name }: ContextCall, { subject, evidence }: 
   );
   if (previous?.run.status?.error?.code !== 'step_failed') return false;
   const { calls = [], error } = previous.passes.at(-1) ?? {};
-  const sleep = calls.find((one) => one.name === name && one.end === undefined);
+  const sleep = calls.find((one) => one.name === name && (one.end === undefined || one.error !== undefined));
   const fatal = calls.find((one) => one.error?.code === 'step_failed' && isDeepStrictEqual(one.error, error));
   const hasEnded = (race: NonNullable<ContextCall['races']>[number]) => timeOf(race.end) === timeOf(fatal?.end);
   return sleep?.races?.some((race) => fatal?.races?.includes(race) && hasEnded(race)) === true;

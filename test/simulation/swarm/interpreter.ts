@@ -380,7 +380,7 @@ export function toSignalTimeoutMs({ args }: Instruction): number | undefined {
 
 /** Follows the promise of a call without telling the worker that the handler has observed it. */
 function spyOn(promise: Promise<unknown>): Promise<unknown> {
-  Object.defineProperty(promise, 'constructor', { value: Promise });
+  void Object.defineProperty(promise, 'constructor', { value: Promise });
   return Promise.prototype.then.call(promise);
 }
 

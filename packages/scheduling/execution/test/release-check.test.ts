@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { encodeStep, type JournalEntry, type TaskId, SPEC_DEFAULTS, type TaskSpec } from '@reeve/tasks';
+import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { failed } from '../src/attempt/attempt-result.ts';
 import { type JournalHead, toCheckedJournal } from '../src/release-check/checked-journal.ts';
 import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';

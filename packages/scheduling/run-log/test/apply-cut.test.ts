@@ -34,7 +34,7 @@ const request = fc.record(
   { requiredKeys: [] },
 );
 
-test('applyCut() reopens and renews exactly the steps that the plan shows', () => {
+test('applyCut() reopens and renews exactly the steps that the plan shows', async () => {
   const property = fc.property(journal, request, (entries, flags) => {
     const plan = planRetry({ taskId, kind: 'durable', calls: readCalls(entries) }, flags);
     if (plan.refused !== undefined) return;
@@ -42,5 +42,5 @@ test('applyCut() reopens and renews exactly the steps that the plan shows', () =
     const planned = [...plan.reopen, ...plan.discard].map(({ name, renewed }) => [name, renewed === true]);
     expect(pending.map(({ name, generation }) => [name, generation === 1])).toEqual(planned.sort());
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });

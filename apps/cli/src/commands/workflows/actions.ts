@@ -1,4 +1,4 @@
-import type { StepSummary, RetryFlags, RetryResult, WorkflowReport } from '@reeve/sdk';
+import type { RetryFlags, RetryResult, StepSummary, WorkflowReport } from '@reeve/sdk';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { blobField } from './blob-field.ts';
 import { problemDetails } from './problem-response.ts';
-import { retryPlanFields } from './retry-plan.ts';
 import {
   count,
   indexRange,
@@ -14,6 +13,7 @@ import {
   taskState,
   time,
 } from './response-fields.ts';
+import { retryPlanFields } from './retry-plan.ts';
 
 // Response schemas of the routes that list, describe and change tasks and workflows.
 

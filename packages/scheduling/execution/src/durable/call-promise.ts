@@ -24,7 +24,7 @@ export class CallPromise<T> extends Promise<T> {
 
   static {
     // `await` and the combinators read this property, and leave a promise unwrapped if it is `Promise`.
-    Object.defineProperty(CallPromise.prototype, 'constructor', {
+    void Object.defineProperty(CallPromise.prototype, 'constructor', {
       get(this: CallPromise<unknown>) {
         if (!(#phase in this) || this.#phase === 'deriving') return CallPromise;
         this.#phase = 'resolved';
@@ -81,7 +81,7 @@ export class CallPromise<T> extends Promise<T> {
 
   /** Keeps Node.js from reporting a rejection: the handler may await the promise much later. */
   silence(): void {
-    this.#derive(undefined, () => {});
+    void this.#derive(undefined, () => {});
   }
 
   #derive<A, B>(
@@ -102,7 +102,7 @@ export class CallPromise<T> extends Promise<T> {
     const end = () => {
       if (members.length > 1) for (const member of members.splice(0)) member.#count(-1);
     };
-    this.#derive(end, () => race.endsOnError && end());
+    void this.#derive(end, () => race.endsOnError && end());
   }
 
   #markRaced(): void {

@@ -5,10 +5,27 @@ import type { JournalEntry, TaskError } from '@reeve/tasks';
 import { INTERRUPTION_ENTRY } from '@reeve/tasks/journal';
 import { abortError } from '../attempt/attempt-result.ts';
 import { LazyAbort, type LazySignal } from '../attempt/lazy-abort.ts';
+import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
 import { ABORTED, toInterrupted } from './durable-waits.ts';
-import { UNNUMBERED } from './outcome-order.ts';
-import type { Replay } from './replay.ts';
+import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
+import type { GatedReplay, ReplayGate } from './replay-gate.ts';
+import type { StepExecution } from './step-execution.ts';
+
+/** The part of a `Replay` that its interruption uses. */
+interface InterruptedReplay extends GatedReplay {
+  readonly host: AttemptHost;
+  readonly order: OutcomeOrder;
+  readonly gate: ReplayGate;
+  readonly handlerSignal: LazySignal;
+  readonly runningSteps: ReadonlySet<StepExecution>;
+  readonly openCalls: number;
+  readonly isComplete: boolean;
+  awaitNextCall(minMs: number): Promise<boolean>;
+  abortHandler(error: TaskError): void;
+  abandonHandler(): void;
+  reportLimits(): void;
+}
 
 /**
  * Delivers a cancellation to a handler, once, and at the same point of every replay. Each branch first runs up to its first
@@ -18,7 +35,7 @@ import type { Replay } from './replay.ts';
 export class Interruption {
   /** The steps and children that the handler has called afterwards in vain, by the name of their entry. */
   readonly refused: string[] = [];
-  readonly #replay: Replay;
+  readonly #replay: InterruptedReplay;
   readonly #delivered = new LazyAbort();
   /** Resolves to the number of the interruption in the order of outcomes. */
   readonly #order = deferred<number>();
@@ -26,7 +43,7 @@ export class Interruption {
   #isBegun = false;
   #aborting: Promise<void> | undefined;
 
-  constructor(replay: Replay) {
+  constructor(replay: InterruptedReplay) {
     this.#replay = replay;
   }
 

@@ -4,12 +4,28 @@ import { type Call, CHANGE_PREFIX, findRunEnd, isInPlace, readCalls, toChildRef 
 import { type JournalEntry, toUnreachedChange } from '@reeve/tasks';
 import { describeStep, RUN_END_ENTRY, toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
+import type { Journal } from './journal.ts';
+import type { JournalEntries } from './journal-entries.ts';
 import { misuse } from './misuse-error.ts';
-import type { Replay } from './replay.ts';
+import type { Suspender } from './suspender.ts';
+
+/** The part of a `Replay` that its gate uses. */
+export interface GatedReplay {
+  readonly journal: Journal;
+  readonly entries: JournalEntries;
+  readonly suspender: Suspender;
+  readonly over: LazySignal;
+  readonly collectsUndos: boolean;
+  readonly isCancelled: boolean;
+  awaitReplayed(isDone: () => boolean): Promise<void>;
+  leaveToOtherCode(change: string): void;
+  fail(error: unknown): void;
+  stop(): void;
+}
 
 /** Holds back new work until the handler has reached all recorded work that is in place, and each new branch that it took. */
 export class ReplayGate {
-  readonly #replay: Replay;
+  readonly #replay: GatedReplay;
   /** By the name of their entry. A child has the name of its ref. */
   readonly #calls = new Set<string>();
   readonly #changes = new Set<string>();
@@ -21,7 +37,7 @@ export class ReplayGate {
   #held = 0;
   #isWatching = false;
 
-  constructor(replay: Replay) {
+  constructor(replay: GatedReplay) {
     const { all } = replay.entries;
     this.#replay = replay;
     this.#isRetry = findRunEnd(all) !== undefined;

@@ -58,6 +58,7 @@ export * from './records/blobs.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
 export * from './records/counts.ts';
+export { DECLARED_FIELDS, type DeclaredOptions } from './records/declared-fields.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';

@@ -4,22 +4,8 @@ import { canKeepOrder } from '../limits/kept-keys.ts';
 import { findNamedKeys } from '../limits/key-holds.ts';
 import { KEYS_MAX } from '../limits/limit-key.ts';
 import { HOST_LABEL, LABELS_MAX } from '../placement/worker-demands.ts';
+import { type DeclaredOptions, PLAIN_FIELDS } from '../records/declared-fields.ts';
 import { SPEC_DEFAULTS, type TaskSpec } from '../records/task.ts';
-
-/** The fields that a task takes from its handler if it has no value of its own. */
-const PLAIN_FIELDS = ['memoryMb', 'needs', 'startWithinMs', 'deadlineMs', 'retainMs'] as const;
-
-/** The options that the primary stores in a spec, under the names of both the option and the field. */
-export const DECLARED_FIELDS = [
-  ...PLAIN_FIELDS,
-  ...(['queue', 'priority', 'fairnessKey', 'keys', 'cost', 'on', 'tags'] as const),
-] as const;
-
-/** What a worker declares for one handler. */
-export interface DeclaredOptions extends Partial<Pick<TaskSpec, (typeof DECLARED_FIELDS)[number]>> {
-  readonly keepOrder?: false;
-  readonly delayMs?: number;
-}
 
 /** The fields that a handler's defaults change in a spec. */
 export type DefaultsChange = Omit<DeclaredOptions, 'keepOrder' | 'delayMs'> & {

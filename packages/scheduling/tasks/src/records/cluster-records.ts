@@ -1,5 +1,5 @@
 /* The records of workers, the primary and namespaces. */
-import type { DeclaredOptions } from '../lifecycle/declared-options.ts';
+import type { DeclaredOptions } from './declared-fields.ts';
 import type { TaskId } from './task-id.ts';
 import type { Devices, Resources } from './task-spec.ts';
 

@@ -1,0 +1,16 @@
+import type { TaskSpec } from './task-spec.ts';
+
+/** The fields that a task takes from its handler if it has no value of its own. */
+export const PLAIN_FIELDS = ['memoryMb', 'needs', 'startWithinMs', 'deadlineMs', 'retainMs'] as const;
+
+/** The options that the primary stores in a spec, under the names of both the option and the field. */
+export const DECLARED_FIELDS = [
+  ...PLAIN_FIELDS,
+  ...(['queue', 'priority', 'fairnessKey', 'keys', 'cost', 'on', 'tags'] as const),
+] as const;
+
+/** What a worker declares for one handler. */
+export interface DeclaredOptions extends Partial<Pick<TaskSpec, (typeof DECLARED_FIELDS)[number]>> {
+  readonly keepOrder?: false;
+  readonly delayMs?: number;
+}

@@ -504,7 +504,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'retry-overtakes-force': {
     bug: 'a retry right after a forced cancellation leaves the old steps running beside the new ones',
-    patches: [{ find: 'hasChildren ? toPrepareRequest', replace: 'fresh ? toPrepareRequest' }],
+    patches: [{ find: 'hasChildren ? toPrepareRequest', replace: 'write.fresh ? toPrepareRequest' }],
     plan: 'retry-after-force.plan',
     rules: ['workflow'],
   },

@@ -57,7 +57,9 @@ export function isInPlace(call: Call): boolean {
   if (call.repeatable === true || isUndone(call)) return false;
   if (kind === 'signal') return state === 'succeeded' && call.answered !== true;
   if (kind !== 'step' && kind !== 'child') return false;
-  if (isFailure(call) && task !== undefined && task.kind !== 'plain') return task.calls.some(isInPlace);
+  if (isFailure(call) && task !== undefined && task.kind !== 'plain')
+    // An undo inside it completes only if a run comes to this call again.
+    return task.calls.some(isInPlace) || hasBegunUndo(task);
   return state === 'succeeded' || call.began === true;
 }
 

@@ -37,6 +37,8 @@ class Account {
   /** By id: whether its commit has returned. */
   readonly #committed = new Map<string, boolean>();
   #hasHandWrittenRefund = false;
+  /** Whether an operator has asked to repeat work. A child of the earlier run may book its part only afterwards. */
+  #isRepeated = false;
 
   *enter(entry: LedgerEntry): Generator<Finding> {
     switch (entry.kind) {
@@ -53,6 +55,7 @@ class Account {
           if (entry.items.includes(item)) this.#committed.set(id, entry.isDone || this.#committed.get(id) === true);
         return;
       case 'override':
+        this.#isRepeated ||= entry.override === 'repeat';
         for (const rule of this.#listWaived(entry.override)) this.waived.add(rule);
         return;
       case 'success':
@@ -70,6 +73,8 @@ class Account {
 
   *#book(booking: Booking): Generator<Finding> {
     const { kind, id, item, needs } = booking;
+    const isForGood = this.#standing.values().some((other) => other.item === item && other.cover === 'none');
+    if (this.#isRepeated && isForGood) for (const rule of LEDGER_RULES) this.waived.add(rule);
     if (this.#has(item)) yield [kind === 'charge' ? 'charged-twice' : 'shipped-twice', `${item} was booked again`];
     for (const bill of needs.filter((one) => !this.#has(one))) yield ['shipped-unpaid', `${item} left without ${bill}`];
     this.#standing.set(id, booking);

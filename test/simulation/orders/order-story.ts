@@ -202,8 +202,12 @@ class Desk {
     const isForAll = way === 'all' && flag === 'none';
     const filter = { tags: isForAll ? { shop: 'all' } : { order }, state: ['failed', 'cancelled', 'lost'] } as const;
     const runs = this.#countRuns();
+    const call = { start: this.#recorder.now() };
+    this.#recorder.bulkRetries.push(call);
     // The clocks of the workers may be ahead.
-    await tasks.retry(filter, { ...options, upTo: Date.now() + 60_000 });
+    await tasks
+      .retry(filter, { ...options, upTo: Date.now() + 60_000 })
+      .finally(() => Object.assign(call, { end: this.#recorder.now() }));
     if (isForAll)
       await Promise.all([...this.#recorder.orders].map(([id, other]) => id !== taskId && this.#finish(id, other)));
     if (this.#countRuns() === runs)

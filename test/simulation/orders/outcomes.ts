@@ -21,13 +21,17 @@ export function noteOutcomes(recorder: Recorder): void {
 }
 
 /** A bulk retry reruns the failed children of a plain parent that has gone on. Nothing says whether it has replaced them. */
-function noteLoneRetries({ spec, runs }: Task, { ledger, provider }: Recorder): void {
+function noteLoneRetries({ spec, runs }: Task, { ledger, provider, bulkRetries }: Recorder): void {
   const parent = ledger.tasks.get(spec.parent ?? '');
   if (parent === undefined || readHandler(parent) !== 'order-plain') return;
   for (const { isRetry, specs, start } of runs) {
     const { retried } = (specs[0]?.spec ?? {}) as { readonly retried?: { readonly resumedBy?: object } };
     const owner = parent.runs.findLast((run) => run.start.position < start.position);
-    const hasFailed = (owner?.end ?? start).position < start.position && owner?.status?.outcome !== 'succeeded';
+    // The parent may fail between the selection of its child and that child's retry.
+    const selected = bulkRetries.find(({ end = start }) => end.position >= start.position)?.start ?? start;
+    const hasFailed =
+      (owner?.end ?? start).position < Math.min(selected.position, start.position) &&
+      owner?.status?.outcome !== 'succeeded';
     if (isRetry && retried?.resumedBy === undefined && !hasFailed)
       provider.note(spec.tags?.order ?? '', { kind: 'override', override: 'anything' }, start);
   }

@@ -392,10 +392,11 @@ describe('a step that has timed out', () => {
 describe('a failed undo step', () => {
   const steps = { charge: { task: act('charge') }, ship: order.ship, refund: order.refund };
 
-  test('is given up with force', async () => {
-    const { finish, retry } = await start({ steps }, 'charge', 'refund');
+  test('is given up only by a forced retry that names the work to repeat', async () => {
+    const { run, finish, retry } = await start({ steps }, 'charge', 'refund');
     await finish();
-    expect(await retry({ force: true }, 'refund')).toEqual(['succeeded', 'charge', 'ship']);
+    await expect(run.retry({ force: true })).rejects.toMatchObject({ code: 'invalid_argument' });
+    expect(await retry({ from: 'charge', force: true }, 'refund')).toEqual(['succeeded', 'charge', 'ship']);
   });
 
   test('can be retried alone, and is then not repeated', async () => {

@@ -82,13 +82,19 @@ export function planRetry(family: Family, request: RetryRequest = {}): RetryPlan
     return { refused: refusals[0].refused, inPlace: refusals.flatMap(({ inPlace }) => inPlace) };
   const plans = inner as readonly AcceptedRetry[];
   const kept = [...followers].filter((call) => isInPlace(call) && !seeds.has(call) && !isDiscarded(call));
+  // A forced cancellation leaves a running step open, so it runs again without a cut.
+  const open = calls.filter((call) => isOpenStep(call) && !seeds.has(call) && !isDiscarded(call));
   const cut = toCut({ seeds, starts, repeated: restarted.filter(isRepeated), failuresFrom, keep, force });
   return {
-    reopen: [...describe(taskId, reopen, isRenewed), ...plans.flatMap((plan) => plan.reopen)],
+    reopen: [...describe(taskId, [...reopen, ...open], isRenewed), ...plans.flatMap((plan) => plan.reopen)],
     discard: [...describe(taskId, discard, isRenewed), ...plans.flatMap((plan) => plan.discard)],
     kept: [...describe(taskId, kept), ...plans.flatMap((plan) => plan.kept)],
     tasks: [{ taskId, ...(family.kind === 'durable' && !fresh && { cut }) }, ...plans.flatMap((plan) => plan.tasks)],
   };
+}
+
+function isOpenStep({ kind, state, began }: Call): boolean {
+  return kind === 'step' && state === 'open' && began === true;
 }
 
 export function hasWorkOf({ releases, task }: Call, release: string | undefined): boolean {

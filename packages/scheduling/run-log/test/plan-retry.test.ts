@@ -41,6 +41,7 @@ describe('planRetry()', () => {
     ['leaves a replaced failure', [card, { name: 'invoice' }, ship], {}, 'reopen ship; discard '],
     ['leaves an undone failure', [{ ...card, undo: 'done' }, { name: 'invoice' }, ship], {}, 'reopen ship; discard '],
     ['reopens an unnamed last failure', [{ name: 'quote' }, card], {}, 'reopen card; discard '],
+    ['lists a step that was left running', [{ name: 'a', state: 'open', order: undefined }], {}, 'reopen a; discard '],
     ['repeats caught failures', [card, { name: 'report' }], { repeatCaught: true }, 'reopen card; discard '],
     [
       'refuses to drop a signal',

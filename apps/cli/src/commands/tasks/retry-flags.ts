@@ -9,7 +9,7 @@ export function withRetryFlags(command: Command): Command {
     .option('--from <step>', 'Also repeat this step and everything after it, with new idempotency keys')
     .option('--from-release <name>', 'Also repeat the work of this release and everything after it')
     .option('--fresh', 'Repeat all steps and children, and discard pending signals')
-    .option('--force', 'Repeat work although its undo has not completed');
+    .option('--force', 'With a flag that repeats work, do so although its undo has not completed');
 }
 
 export function pickRetryFlags({ keep, repeatCaught, from, fromRelease, fresh, force }: RetryFlags): RetryFlags {

@@ -22,7 +22,7 @@ export const retryFields = {
     .optional()
     .describe('Like `from`, with the work of this release in the task or its children.'),
   fresh: z.boolean().optional().describe('Repeat all steps and children, and discard pending signals.'),
-  force: z.boolean().optional().describe('Repeat work although its undo has not completed.'),
+  force: z.boolean().optional().describe('With a field that repeats work, do so although its undo has not completed.'),
 };
 
 export const dryRetryField = z.boolean().optional().describe('Return the plan or the refusal, and retry nothing.');

@@ -51,6 +51,13 @@ export function notRootError(taskId: TaskId, root: TaskId): ReeveError {
   );
 }
 
+export function forceAloneError(): ReeveError {
+  return invalidArgument('`force` (--force) gives up undos, so the retry has to name the work to repeat.', {
+    advice:
+      'Retry without --force to complete the undos first. If you have reversed the work yourself, add --from or --fresh.',
+  });
+}
+
 /** @param known the names of the task's calls, or of their releases */
 export function unknownStartError(
   { from, fromRelease }: { readonly from?: string | undefined; readonly fromRelease?: string | undefined },

@@ -19,7 +19,7 @@ import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryFlags } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
-import { notRootError, refusedError, unknownStartError } from './retry-errors.ts';
+import { forceAloneError, notRootError, refusedError, unknownStartError } from './retry-errors.ts';
 
 /** A bulk retry asks about the children of one parent in a row. */
 const PARENTS_KEPT = 16;
@@ -77,6 +77,7 @@ export class RetryPlanner {
   /** @throws ReeveError `retry_refused`; `invalid_argument` for an unknown step or release; `task_not_finished`, `task_not_resumable` */
   async plan(log: TaskLog, request: PlanRequest, options: CallOptions): Promise<AcceptedRetry> {
     const { taskId, stored } = log;
+    if (request.force && !request.isResumed && !repeatsWork(request)) throw forceAloneError();
     const correction =
       request.workflow && log.workflow && (await loadWorkflows()).applyCorrection(log.workflow, request.workflow);
     const from = request.from === undefined ? undefined : toStepLabel(request.from);

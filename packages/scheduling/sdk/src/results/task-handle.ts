@@ -47,7 +47,7 @@ export interface RetryFlags {
   readonly fromRelease?: string | undefined;
   /** Repeats everything, with new idempotency keys and new children, and discards pending signals. */
   readonly fresh?: boolean | undefined;
-  /** Repeats work although its undo has not completed. */
+  /** With `from`, `fromRelease` or `fresh`, repeats work although its undo has not completed. */
   readonly force?: boolean | undefined;
 }
 

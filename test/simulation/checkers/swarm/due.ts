@@ -214,10 +214,11 @@ export function findSettleMs(call: ContextCall, caller: Caller): number {
   const durationMs = kind === 'sleep' ? (instruction.args.ms ?? 0) : (toSignalTimeoutMs(instruction) ?? NEVER);
   const signalMs = kind === 'signal' ? findPendingSignalMs(call, caller) : NEVER;
   const takenMs = findClosedMs(call) < Math.max(start.atMs, signalMs) + SLACK_MS ? NEVER : signalMs;
-  return Math.max(start.atMs, Math.min(findBeginMs(call, caller) + durationMs, takenMs));
+  const timeoutMs = findBeginMs(call, caller) + durationMs;
+  return Math.max(start.atMs, Math.min(findClosedMs(call) < timeoutMs + SLACK_MS ? NEVER : timeoutMs, takenMs));
 }
 
-/** When a signal wait lost a race. From then on it need not take a signal, but still times out. */
+/** When a signal wait lost a race. From then on it need neither take a signal nor time out. */
 export function findClosedMs({ kind, closedBy }: ContextCall): number {
   return kind === 'signal' ? timeOf(closedBy?.end) : NEVER;
 }

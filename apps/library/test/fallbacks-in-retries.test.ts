@@ -94,6 +94,25 @@ test('a retry does not pass an interrupted step whose undo is due and that has b
   expect([(await task.finished()).error?.code, tried]).toEqual(['step_changed', ['charge']]);
 }, 60_000);
 
+test('a retry does not pass a failed step that has been renamed, unless it names that step', async () => {
+  const tried: string[] = [];
+  let name = 'charge';
+  const order = durableHandler({
+    run: (_: null, { step }) =>
+      step(name, () => {
+        if (tried.push(name) === 1) throw new Error('connection reset');
+      }),
+  });
+  const reeve = await startWorker({ handlers: { order } });
+  const task = await reeve.submit('order', null);
+  await task.finished();
+  name = 'pay';
+  await task.retry();
+  expect([(await task.finished()).error?.code, tried]).toEqual(['step_changed', ['charge']]);
+  await task.retry({ from: 'charge' });
+  expect([(await task.finished()).outcome, tried]).toEqual(['succeeded', ['charge', 'pay']]);
+}, 60_000);
+
 test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card', 'invoice'] }])(
   'the retry after a forced cancellation keeps a fallback with the children $children',
   async ({ children }) => {

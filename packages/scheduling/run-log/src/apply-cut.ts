@@ -151,10 +151,8 @@ function cutCall(entry: JournalEntry, { fate, renewed, triedAfter }: CallCut): J
     ...(signals && { signals }),
     ...(generation !== undefined && { generation }),
     ...(fate === 'reset' && undoable && { undoable }),
-    // A step whose undo is due keeps its place if it can, so that a replay has to reach it.
-    ...(fate === 'reset' &&
-      triedAfter !== undefined &&
-      (undoable && after === triedAfter ? { after } : { triedAfter })),
+    // A step that is in place keeps its position if it can, so that a replay has to reach it.
+    ...(fate === 'reset' && triedAfter !== undefined && (after === triedAfter ? { after } : { triedAfter })),
     ...(failedTries && { failedTries: failedTries.slice(-PAST_TRIES_MAX) }),
     startedAt,
   };

@@ -50,7 +50,7 @@ export class Recorder {
   /** By the id of their outermost task. */
   readonly orders = new Map<TaskId, Order>();
   /** When the operator's retries of orders by filter began and ended. */
-  readonly bulkRetries: { readonly start: Moment; end?: Moment }[] = [];
+  readonly bulkRetries: { readonly start: Moment; readonly hasFlag: boolean; end?: Moment }[] = [];
   readonly provider = new Provider(this);
   readonly violations: Violation[] = [];
   readonly blobs = new BlobLedger((violation) => this.report(violation));

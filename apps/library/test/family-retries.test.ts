@@ -46,6 +46,13 @@ const handlers = {
       });
     },
   }),
+  plainPayment: handler({
+    run: async (_: unknown, { submit }) => {
+      const card = await submit('act', 'card');
+      await card.result().catch(async () => (await submit('act', 'invoice')).result());
+      return card.taskId;
+    },
+  }),
   durableOrder: durableHandler({
     run: async (_: unknown, { step, submit }) => {
       const payment = await step('charge', ({ idempotencyKey, signal }) => provide('charge', idempotencyKey, signal), {
@@ -86,6 +93,24 @@ async function retry(task: ShareableTaskHandle, options: RetryOptions = {}) {
   await task.retry(options);
   return finish(task);
 }
+
+test('the failed child of a plain parent needs keep once other work has followed it', async () => {
+  faults.set('card', 'down');
+  const parent = await reeve.submit('plainPayment');
+  const card = reeve.task((await parent.result()) as string);
+  faults.clear();
+  await expect(card.retry()).rejects.toMatchObject({
+    code: 'retry_refused',
+    facts: { inPlace: [{ name: 'child 2' }] },
+  });
+  expect(await reeve.tasks.retry({ parent: parent.taskId, state: 'failed' })).toMatchObject({
+    leftOut: { refused: 1 },
+  });
+  expect(ledger).toEqual(['invoice']);
+  await card.retry({ keep: true });
+  await card.result();
+  expect(ledger).toEqual(['invoice', 'card']);
+});
 
 describe('the retry of a plain parent', () => {
   test.each([false, true])(

@@ -202,7 +202,7 @@ class Desk {
     const isForAll = way === 'all' && flag === 'none';
     const filter = { tags: isForAll ? { shop: 'all' } : { order }, state: ['failed', 'cancelled', 'lost'] } as const;
     const runs = this.#countRuns();
-    const call = { start: this.#recorder.now() };
+    const call = { start: this.#recorder.now(), hasFlag: Object.keys(options).length > 0 };
     this.#recorder.bulkRetries.push(call);
     // The clocks of the workers may be ahead.
     await tasks

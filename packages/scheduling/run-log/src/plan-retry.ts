@@ -93,6 +93,12 @@ export function planRetry(family: Family, request: RetryRequest = {}): RetryPlan
   };
 }
 
+/** The first calls in place that follow an outcome. One of them may have replaced the call that had this outcome. */
+export function listWorkAfter({ taskId, calls }: Family, order: number, max: number): readonly PlannedCall[] {
+  const followers = calls.values().filter((call) => (call.after ?? -1) >= order && isInPlace(call));
+  return describe(taskId, followers.take(max).toArray());
+}
+
 function isOpenStep({ kind, state, began }: Call): boolean {
   return kind === 'step' && state === 'open' && began === true;
 }

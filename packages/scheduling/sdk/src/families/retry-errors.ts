@@ -5,7 +5,7 @@ import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 
 /** A plan may have tens of thousands of calls. */
 export const LISTED_MAX = 100;
-const NAMED_MAX = 10;
+export const NAMED_MAX = 10;
 const KNOWN_NAMED_MAX = 50;
 
 const REFUSALS = {
@@ -48,6 +48,15 @@ export function notRootError(taskId: TaskId, root: TaskId): ReeveError {
   return new ReeveError(
     { code: 'retry_refused', taskId, reason: 'not_root', inPlace: [], advice },
     `Task ${taskId} cannot be retried alone, because its outcome belongs to the run of task ${root}.`,
+  );
+}
+
+export function followedError(taskId: TaskId, inPlace: readonly PlannedCall[]): ReeveError {
+  const advice = 'If that work has not replaced this task, retry with --keep.';
+  const names = inPlace.map(({ name }) => quoteValue(name)).join(', ');
+  return new ReeveError(
+    { code: 'retry_refused', taskId, reason: 'work_in_place', inPlace, advice },
+    `The retry of task ${taskId} is refused, because its parent has submitted more work after it had ended: ${names}.`,
   );
 }
 

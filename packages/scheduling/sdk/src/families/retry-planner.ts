@@ -1,7 +1,7 @@
 /* Decides whether a finished task may be retried, and how. Writes nothing. */
 
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { hasWorkOf, type RetryPlan } from '@reeve/run-log';
+import { hasWorkOf, listWorkAfter, type RetryPlan } from '@reeve/run-log';
 import {
   FamilyLog,
   type FamilyTask,
@@ -19,7 +19,14 @@ import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryFlags } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
-import { forceAloneError, notRootError, refusedError, unknownStartError } from './retry-errors.ts';
+import {
+  followedError,
+  forceAloneError,
+  NAMED_MAX,
+  notRootError,
+  refusedError,
+  unknownStartError,
+} from './retry-errors.ts';
 
 /** A bulk retry asks about the children of one parent in a row. */
 const PARENTS_KEPT = 16;
@@ -82,8 +89,7 @@ export class RetryPlanner {
       request.workflow && log.workflow && (await loadWorkflows()).applyCorrection(log.workflow, request.workflow);
     const from = request.from === undefined ? undefined : toStepLabel(request.from);
     if (!request.isResumed && !correction?.changed.includes(from ?? '')) requireStart(log, { ...request, from });
-    const root = request.isByParent || request.isResumed ? undefined : await this.#findRoot(stored, options);
-    if (root !== undefined) throw notRootError(taskId, root);
+    if (!request.isByParent && !request.isResumed) await this.#checkAlone(stored, request, options);
     const starts = log.calls.flatMap(({ name }) => (name === from ? name : []));
     const { plan, write } = await planTaskRetry(log, { ...request, from: starts, correction });
     if (plan.refused !== undefined) {
@@ -92,6 +98,18 @@ export class RetryPlanner {
     }
     if (request.fresh !== true) requireReplaceable(log, plan);
     return { log, plan, write, workflow: correction?.workflow };
+  }
+
+  /** Refuses to retry a child without a parent that has its outcome, or that may have replaced it. */
+  async #checkAlone(task: FamilyTask, request: PlanRequest, options: CallOptions): Promise<void> {
+    const { taskId, spec, status, finishedZxid } = task;
+    const root = await this.#findRoot(task, options);
+    if (root !== undefined) throw notRootError(taskId, root);
+    if (request.keep || request.repeatCaught || repeatsWork(request) || status?.outcome === 'succeeded') return;
+    const parent = spec.parent === undefined ? undefined : await this.#readParent(spec.parent, options);
+    if (parent?.kind !== 'plain' || finishedZxid === undefined) return;
+    const followers = listWorkAfter(parent, finishedZxid, NAMED_MAX);
+    if (followers.length > 0) throw followedError(taskId, followers);
   }
 
   /** Returns the topmost ancestor whose retry has to take the place of this task's. */
@@ -107,10 +125,10 @@ export class RetryPlanner {
   }
 
   #readParent(taskId: TaskId, options: CallOptions): Promise<TaskLog | undefined> {
-    const { layout } = this.#session;
     const read = async (client: Coordination, request: RequestOptions) => {
-      const [parent] = await readFamilyOutlines({ client, layout }, [taskId], request);
-      return parent && new FamilyLog({ client, layout }, request).read(parent);
+      const target = this.#toTarget(client);
+      const [parent] = await readFamilyOutlines(target, [taskId], request);
+      return parent && new FamilyLog(target, request).read(parent);
     };
     const log = this.#parents.getOrInsertComputed(taskId, () => this.#run(read, options));
     if (this.#parents.size > PARENTS_KEPT) this.#parents.delete(this.#parents.keys().next().value as TaskId);

@@ -93,8 +93,8 @@ describe('toCheckedJournal()', () => {
     expect(listExpected({ run: 0, loadedRun: 0 }, ['succeeded', 'succeeded', 'succeeded'])).toEqual(['s1', 's2', 's3']);
   });
 
-  test('expects of a retry that has not begun the calls before the failure', () => {
-    expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed'])).toEqual(['s1']);
+  test('expects of a retry that has not begun the calls that stay in place, with the failed one', () => {
+    expect(listExpected({ run: 1, loadedRun: 0 }, ['succeeded', 'failed'])).toEqual(['s1', 's2']);
     const retried = { cuts: [{ run: 1, at: 3, failuresFrom: 3, repeat: ['s3'] }] };
     expect(listExpected({ run: 1, loadedRun: 0, retried }, Array(3).fill('succeeded'))).toEqual(['s1', 's2']);
   });

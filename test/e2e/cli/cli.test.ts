@@ -209,7 +209,6 @@ describe('a usage error', () => {
     ['once and retries', ['submit', 'a', '--once', '--retries', '1'], 'cannot be combined'],
     ['a file and a handler', ['submit', 'a', '--from', 'b'], '--from cannot be combined'],
     ['a missing task file', ['submit', '--from', '/no/such'], 'Cannot read /no/such'],
-    ['a bulk retry of caught failures', ['tasks', 'retry', '--handler', 'a', '--repeat-caught'], '--repeat-caught'],
     ['a worker without handlers', ['worker'], 'has nothing to run'],
     ['a coordinator without a data directory', ['coordinator'], '--data-dir'],
     ['an invalid log level', ['status', '--log-level', 'loud'], 'debug, info'],

@@ -1,5 +1,5 @@
 import { devNull } from 'node:os';
-import vm, { constants, createContext } from 'node:vm';
+import { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
 import { installCommonGlobals } from 'jest-util';
@@ -23,18 +23,6 @@ Object.assign(process.env, {
 });
 
 /**
- * The durable engine looks here for the text of a compiled module. Otherwise it asks the inspector, which first lists every
- * script that this Jest worker has ever loaded, and can block for longer than a session lasts.
- */
-const COMPILED_SCRIPTS = Symbol.for('reeve.compiledScripts');
-vm.SourceTextModule = class extends vm.SourceTextModule {
-  constructor(text, options) {
-    super(text, options);
-    options?.context?.[COMPILED_SCRIPTS]?.set(options.identifier, text);
-  }
-};
-
-/**
  * A replacement for `jest-environment-node` with an ordinary global object.
  *
  * Jest's own environment sends every read of a global, such as `Math` or `Map`, through a V8 interceptor and a proxy.
@@ -52,7 +40,6 @@ export default class PlainGlobalEnvironment {
     }
     for (const name of SHARED_CONSTRUCTORS) global[name] = globalThis[name];
     global.global = global;
-    global[COMPILED_SCRIPTS] = new Map();
     installCommonGlobals(global, projectConfig.globals, 'off');
     this.global = global;
     this.context = global;

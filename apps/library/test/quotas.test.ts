@@ -9,7 +9,7 @@ test('a full namespace lets clean-ups and sharded tasks finish, and refuses othe
   const saga = durableHandler({
     run: async (_, { waitForSignal, submit }) => {
       const signal = await waitForSignal('go').catch(() => undefined);
-      await (await submit('delegate', signal ? 'shipment' : 'refund', { childKey: 'next' })).result();
+      await (await submit('delegate', signal ? 'shipment' : 'refund', { childKey: 'next', detach: !signal })).result();
     },
   });
   const delegate = handler({ run: async (what, { submit }) => (await submit('note', what)).result() });

@@ -55,18 +55,6 @@ const answer = await new Service().answer();
 export const work = () => ({ answer, columns, view, line: new Service().line(), id: new Row({ id: 7 }).id ?? null });`,
 };
 
-test('the loader reports the exact text that runs, so that durable steps need no inspector', async () => {
-  const source = `import { hash } from 'node:crypto';
-export function work(): boolean {
-  const usual = Error.prepareStackTrace;
-  Error.prepareStackTrace = (_, frames) => frames;
-  const [frame] = new Error().stack;
-  Error.prepareStackTrace = usual;
-  return hash('sha256', globalThis[Symbol.for('reeve.compiledScripts')].get(frame.getFileName())) === frame.getScriptHash();
-}`;
-  expect(await runWork(createPool({ 'handlers.ts': source }))).toBe(true);
-});
-
 test('each file compiles with its own tsconfig.json and keeps its line numbers, and a change invalidates the cache', async () => {
   const directory = temporaryDirectory();
   const expected = { answer: 42, columns: ['String', 'name'], view: '<b>', line: '12', id: 7 };

@@ -49,8 +49,8 @@ test("a task that is moved during its first attempt finds that attempt's childre
   await task.result({ timeoutMs: 30_000 });
   expect(moved).toEqual([[task.taskId]]);
   expect(children).toEqual([children[0], children[0]]);
-  // A retry of the finished task submits new children.
-  await task.retry();
+  // A fresh retry of the finished task submits new children.
+  await task.retry({ fresh: true });
   await task.result({ timeoutMs: 30_000 });
   expect(new Set(children).size).toBe(2);
 }, 90_000);

@@ -134,6 +134,23 @@ test.each([
   },
 );
 
+test('workers start last and drain first if a global module injects ReeveWorkers', async () => {
+  const states: unknown[] = [];
+  const health = { provide: 'health', inject: [ReeveWorkers], useFactory: (workers: ReeveWorkers) => ({ workers }) };
+  const database = {
+    provide: 'database',
+    inject: [ReeveWorkers],
+    useFactory({ byQueue }: ReeveWorkers) {
+      const record = () => void states.push(byQueue.get('q')?.report().state);
+      return { onApplicationBootstrap: record, onModuleDestroy: record };
+    },
+  };
+  const global = { module: class Health {}, global: true, providers: [health] };
+  const app = await start([processor('a'), database], [ReeveModule.forRoot({ connect }), global]);
+  await app.close();
+  expect(states).toEqual([undefined, 'stopping']);
+});
+
 const processor = (name: string, concurrency = 1) =>
   decorate(
     class {

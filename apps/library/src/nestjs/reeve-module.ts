@@ -5,7 +5,8 @@ import { connect, Reeve } from '../index.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { ReeveModuleAsyncOptions, ReeveModuleOptions, ReeveOptionsFactory } from './module-options.ts';
 import { createNestLogger } from './nest-logger.ts';
-import { DRAIN_MODULE, MODULE_OPTIONS, WORKER_MODULE } from './worker-lifecycle.ts';
+import { ReeveWorkers } from './reeve-workers.ts';
+import { DRAIN_MODULE, MODULE_OPTIONS, RUNNING_WORKERS, WORKER_MODULE } from './worker-lifecycle.ts';
 
 /** Provides the `Reeve` client to all modules, and runs the application's `@Process()` methods. Import it once. */
 // biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class.
@@ -29,8 +30,10 @@ export class ReeveModule {
         ...toOptionProviders(options),
         { provide: Reeve, inject: [MODULE_OPTIONS, ModulesContainer], useFactory: openClient },
         { provide: 'ReeveShutdown', inject: [Reeve], useFactory: closeOnShutdown },
+        { provide: RUNNING_WORKERS, useFactory: () => new Map() },
+        { provide: ReeveWorkers, inject: [RUNNING_WORKERS], useFactory: (byQueue): ReeveWorkers => ({ byQueue }) },
       ],
-      exports: [Reeve, MODULE_OPTIONS, WORKER_MODULE.module],
+      exports: [Reeve, ReeveWorkers, MODULE_OPTIONS, RUNNING_WORKERS],
     };
   }
 }

@@ -6,21 +6,26 @@ import { type DiscoveredQueue, discoverQueues } from './discover-queues.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { ReeveModuleOptions } from './module-options.ts';
 import { createNestLogger } from './nest-logger.ts';
-import { ReeveWorkers } from './reeve-workers.ts';
 
 export const MODULE_OPTIONS = Symbol('ReeveModuleOptions');
+/** The map behind `ReeveWorkers.byQueue`. */
+export const RUNNING_WORKERS = Symbol('ReeveRunningWorkers');
+
+type RunningWorkers = Map<string, ProgramWorker>;
+type Injected = [ReeveModuleOptions, ModulesContainer, Reeve, RunningWorkers];
 
 class ReeveWorkerModule {}
 class ReeveDrainModule {}
 
 /** Starts one worker per queue when the application has started, and drains them before it shuts down. */
-class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleDestroy {
-  readonly byQueue = new Map<string, ProgramWorker>();
+class WorkerLifecycle implements OnApplicationBootstrap, OnModuleDestroy {
+  readonly #workers: RunningWorkers;
   readonly #options: ReeveModuleOptions;
   readonly #modules: ModulesContainer;
   readonly #client: Partial<Reeve>;
 
-  constructor(options: ReeveModuleOptions, modules: ModulesContainer, client: Reeve) {
+  constructor(...[options, modules, client, workers]: Injected) {
+    this.#workers = workers;
     this.#client = client;
     this.#options = options;
     this.#modules = modules;
@@ -53,8 +58,8 @@ class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleD
     }
   }
 
-  async onModuleDestroy(): Promise<void> {
-    await Promise.all([...this.byQueue.values()].map((worker) => worker.drain()));
+  onModuleDestroy(): Promise<void> {
+    return drainAll(this.#workers);
   }
 
   #rejectSharedResources(workers: number): void {
@@ -75,24 +80,30 @@ class WorkerLifecycle implements ReeveWorkers, OnApplicationBootstrap, OnModuleD
     });
     const connection = { connect, root, namespace, auth, tls, logger };
     // Nest handles the signals.
-    this.byQueue.set(
+    this.#workers.set(
       queue,
       await runWorker(definition, { ...connection, ...shared, ...settings, queues: [queue], signals: [] }),
     );
   }
 }
 
-/** A module of its own, because the client has the opposite lifetime: it opens first and closes last. */
+async function drainAll(workers: RunningWorkers): Promise<void> {
+  await Promise.all(workers.values().map((worker) => worker.drain()));
+}
+
+/**
+ * A module of its own, because the client has the opposite lifetime: it opens first and closes last. It must export
+ * nothing: whatever its distance, Nest starts a module early if a global module injects from it.
+ */
 export const WORKER_MODULE: DynamicModule = {
   module: ReeveWorkerModule,
   providers: [
     {
-      provide: ReeveWorkers,
-      inject: [MODULE_OPTIONS, ModulesContainer, Reeve],
-      useFactory: (...injected: ConstructorParameters<typeof WorkerLifecycle>) => new WorkerLifecycle(...injected),
+      provide: WorkerLifecycle,
+      inject: [MODULE_OPTIONS, ModulesContainer, Reeve, RUNNING_WORKERS],
+      useFactory: (...injected: Injected) => new WorkerLifecycle(...injected),
     },
   ],
-  exports: [ReeveWorkers],
 };
 
 /** Drains the workers where Nest would otherwise destroy other modules first. */
@@ -101,11 +112,8 @@ export const DRAIN_MODULE: DynamicModule = {
   providers: [
     {
       provide: 'ReeveDrain',
-      inject: [ReeveWorkers],
-      // A test may have replaced the provider.
-      useFactory: (workers: Partial<OnModuleDestroy>): OnModuleDestroy => ({
-        onModuleDestroy: () => workers.onModuleDestroy?.(),
-      }),
+      inject: [RUNNING_WORKERS],
+      useFactory: (workers: RunningWorkers): OnModuleDestroy => ({ onModuleDestroy: () => drainAll(workers) }),
     },
   ],
 };

@@ -14,6 +14,7 @@ export interface AiContext {
 export interface ToolLabel {
   readonly dynamic?: boolean | undefined;
   readonly title?: string | undefined;
+  readonly toolMetadata?: unknown;
 }
 
 /** Leaves room for a suffix within the 200 characters of a step's name. */

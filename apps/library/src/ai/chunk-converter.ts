@@ -25,7 +25,8 @@ export class ChunkConverter {
 
   #toChunk(part: ModelPart): Chunk | undefined {
     const { type, id, toolCallId, toolName, providerExecuted } = part;
-    if (/^(text|reasoning)-(start|delta|end)$/.test(type)) return { type, id: this.#shorten(id), delta: part.delta };
+    if (/^(text|reasoning)-(start|delta|end)$/.test(type))
+      return { type, id: this.#shorten(id), delta: part.delta, citations: part.citations };
     const tool = { toolName, providerExecuted, dynamic: part.dynamic, ...this.#tools.get(toolName as string)?.label };
     switch (type) {
       case 'tool-input-start':
@@ -36,7 +37,7 @@ export class ChunkConverter {
         return { type: 'tool-input-available', toolCallId, input: parseInput(part.input as string), ...tool };
       case 'tool-result': {
         const result = part.isError ? toError(part.result) : toOutput(part.result);
-        return { ...result, toolCallId, preliminary: part.preliminary, providerExecuted: true };
+        return { ...result, toolCallId, preliminary: part.preliminary, providerExecuted: true, dynamic: part.dynamic };
       }
       case 'tool-approval-request':
         return { type, toolCallId, approvalId: part.approvalId };
@@ -44,6 +45,8 @@ export class ChunkConverter {
         const { url, title, mediaType, filename } = part;
         return { type: `source-${part.sourceType}`, sourceId: id, url, title, mediaType, filename };
       }
+      case 'custom':
+        return { type, kind: part.kind };
       case 'file':
       case 'reasoning-file':
         return { type, mediaType: part.mediaType, url: toFileUrl(toJson(part)) };

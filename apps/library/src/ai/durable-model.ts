@@ -1,4 +1,3 @@
-import { CodedError } from '@reeve/base';
 import { DoNotRetry, type StepOptions } from '@reeve/sdk/handlers';
 import { ReeveError } from '@reeve/sdk/http';
 import { type AiContext, combineSignals, createCancellationCheck, failAsChanged } from './ai-context.ts';
@@ -7,13 +6,15 @@ import { CHAT_STREAM, type ChatChunk, writeChunk } from './chat-chunks.ts';
 import { ChunkConverter } from './chunk-converter.ts';
 import { toStepError } from './model-errors.ts';
 import {
+  type FinishReason,
   type GeneratedResponse,
-  isComplete,
   type ModelCall,
   type ModelPart,
   PartRecorder,
   type ProviderModel,
   recordResponse,
+  requireCompleteStream,
+  requireFinished,
   restoreFields,
   restoreResponse,
   toJson,
@@ -69,7 +70,7 @@ export function durableModel<Model extends ProviderModel>(
     modelId: model.modelId,
     supportedUrls: model.supportedUrls,
     doGenerate: (call: ModelCall) => steps.generate(call),
-    doStream: async (call: ModelCall) => ({ stream: toStream(steps.stream(call)) }),
+    doStream: async (call: ModelCall) => ({ stream: await toStream(steps.stream(call)) }),
   };
   return wrapped as Pick<Model, keyof ProviderModel>;
 }
@@ -90,9 +91,13 @@ class ModelSteps {
   }
 
   async generate(call: ModelCall): Promise<GeneratedResponse> {
-    const recorded = await this.#respond(call, undefined, async (request) =>
-      recordResponse((await this.#model.doGenerate(request as never)) as GeneratedResponse),
-    );
+    const recorded = await this.#respond(call, undefined, async (request) => {
+      const response = (await this.#model.doGenerate(request as never)) as GeneratedResponse & {
+        readonly finishReason: FinishReason;
+      };
+      requireFinished(response.finishReason);
+      return recordResponse(response);
+    });
     return restoreResponse(recorded);
   }
 
@@ -152,8 +157,7 @@ class ModelSteps {
       recorder.add(part);
       await write(converter.convert(part));
     }
-    if (!isComplete(recorder.parts))
-      throw new CodedError({ code: 'response_incomplete' }, "The model's response ended before its last part");
+    requireCompleteStream(recorder.parts);
     // An unwrapped tool has no step that writes `tool-start`, so write it here: from now on the call may take effect.
     const unwrapped = this.#listUnwrapped(call, recorder.parts);
     for (const { toolName, toolCallId } of listToolCalls(recorder.parts))
@@ -197,10 +201,12 @@ function describeChange(recorded: CallFacts, current: CallFacts): string | undef
 }
 
 /**
- * Reports a failure as an error of the stream. If `doStream` rejected instead, `streamText()` would only log that and
+ * Resolves once the response is recorded, because the AI SDK starts its `firstChunkMs` timer when it gets the stream.
+ * A failure becomes an error of the stream. If `doStream` rejected instead, `streamText()` would only log that and
  * return the text so far.
  */
-function toStream(parts: Promise<readonly ModelPart[]>): ReadableStream<ModelPart> {
+async function toStream(parts: Promise<readonly ModelPart[]>): Promise<ReadableStream<ModelPart>> {
+  await Promise.allSettled([parts]);
   return new ReadableStream({
     async start(controller) {
       for (const part of await parts) controller.enqueue(part);

@@ -32,7 +32,11 @@ export function durableTools<Tools extends Readonly<Record<string, object>>>(
   }
   const checkCancellation = createCancellationCheck(context);
   const wrapped = Object.entries(tools as Readonly<Record<string, Tool>>).map(([toolName, tool]) => {
-    const label = { ...(tool.type === 'dynamic' && { dynamic: true }), ...(tool.title && { title: tool.title }) };
+    const label = {
+      ...(tool.type === 'dynamic' && { dynamic: true }),
+      ...(tool.title && { title: tool.title }),
+      ...(tool.metadata !== undefined && { toolMetadata: tool.metadata }),
+    };
     const wrapper = { toolName, tool, label, options: options[toolName] ?? {} };
     pass.tools.set(toolName, wrapper);
     if (tool.execute === undefined) return [toolName, tool];

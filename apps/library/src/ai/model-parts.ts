@@ -1,4 +1,5 @@
 /** The AI SDK's provider interface, as far as its versions 3 and 4 agree, and how a response is recorded. */
+import { CodedError } from '@reeve/base';
 
 /** A language model of an AI SDK provider, such as `openai('gpt-5')`. */
 export interface ProviderModel {
@@ -22,6 +23,12 @@ export interface ModelCall {
 export interface ModelPart {
   readonly type: string;
   readonly [field: string]: unknown;
+}
+
+export interface FinishReason {
+  readonly unified: string;
+  /** The provider's own word. */
+  readonly raw?: string | undefined;
 }
 
 export interface GeneratedResponse {
@@ -58,17 +65,21 @@ export class PartRecorder {
 }
 
 /**
- * Whether the response arrived in full. If the connection closes early, the provider's package still adds a `finish`
- * part, but without a reason or usage.
+ * Rejects a stream that was cut. If the connection closes early, the provider's package still adds a `finish` part with
+ * the usage so far. Its reason is `interrupted`, or in older packages `other` without a raw reason.
+ *
+ * @throws CodedError `response_incomplete`
  */
-export function isComplete(parts: readonly ModelPart[]): boolean {
-  const finish = parts.findLast(({ type }) => type === 'finish');
-  if (finish === undefined) return false;
-  const { finishReason, usage } = finish as {
-    finishReason?: { unified?: string; raw?: string };
-    usage?: { outputTokens?: { total?: number } };
-  };
-  return finishReason?.unified !== 'other' || Boolean(finishReason.raw || usage?.outputTokens?.total);
+export function requireCompleteStream(parts: readonly ModelPart[]): void {
+  const reason = parts.findLast(({ type }) => type === 'finish')?.finishReason as FinishReason | undefined;
+  const isCut = reason === undefined || (reason.unified === 'other' && !reason.raw);
+  requireFinished(isCut ? { unified: 'interrupted' } : reason);
+}
+
+/** Rejects a response whose model did not get to its end. @throws CodedError `response_incomplete` */
+export function requireFinished({ unified, raw = unified }: FinishReason): void {
+  if (unified === 'interrupted' || unified === 'error')
+    throw new CodedError({ code: 'response_incomplete' }, `The model's response ended before its last part (${raw})`);
 }
 
 /** The request repeats the whole conversation, and the HTTP response repeats the content, so neither is recorded. */

@@ -22,6 +22,7 @@ export interface CallOptions {
 export interface Tool {
   readonly type?: string;
   readonly title?: string;
+  readonly metadata?: unknown;
   readonly needsApproval?: boolean | ((input: unknown, call: CallOptions) => unknown);
   onInputAvailable?(call: CallOptions): unknown;
   execute?(input: unknown, call: CallOptions): unknown;

@@ -5,14 +5,17 @@ import {
   type JSONValue,
   LoadAPIKeyError,
   type ModelMessage,
+  readUIMessageStream,
+  simulateReadableStream,
   stepCountIs,
   streamText,
   ToolLoopAgent,
   type ToolSet,
   tool,
   type UIMessage,
+  type UIMessageChunk,
 } from 'ai';
-import { MockLanguageModelV3 } from 'ai/test';
+import { convertArrayToReadableStream, MockLanguageModelV3, MockLanguageModelV4 } from 'ai/test';
 import { z } from 'zod';
 import { type DurableModelOptions, durableModel, durableTools, getToolStep } from '../../src/ai.ts';
 import { runHandler } from '../../src/testing.ts';
@@ -74,16 +77,9 @@ describe('durableModel()', () => {
   test.each<[string, Part[]]>([
     ['an error part', [{ type: 'error', error: { type: 'overloaded_error' } }]],
     ['a stream that ends early', []],
-    [
-      "a last part that the provider's package has made up",
-      [
-        {
-          type: 'finish',
-          finishReason: { unified: 'other', raw: undefined },
-          usage: { inputTokens: {}, outputTokens: {} },
-        } as Part,
-      ],
-    ],
+    ['the reason "interrupted"', [{ ...finish(), finishReason: { unified: 'interrupted' } } as unknown as Part]],
+    ['usage but no reason', [finish('other')]],
+    ['the reason "error"', [finish('error', 'MALFORMED_FUNCTION_CALL')]],
   ])('voids the partial text of a call with %s, and tries again', async (_, end) => {
     const model = createModel(() =>
       model.doStreamCalls.length === 1 ? [...say('Wro'), ...end] : [...say('Ri', 'ght'), finish()],
@@ -94,6 +90,77 @@ describe('durableModel()', () => {
       'content',
       expect.arrayContaining([expect.objectContaining({ delta: 'Right' })]),
     );
+  });
+
+  test('records a response that ends for a reason which only its provider knows', async () => {
+    const run = await runHandler(defineAgent(createModel(() => [...say('Hi'), finish('other', 'NEW')])), null);
+    expect(run.result).toBe('Hi');
+  });
+
+  test('retries generateText() if the model stops with an error', async () => {
+    const model: MockLanguageModelV3 = new MockLanguageModelV3({
+      doGenerate: async () => {
+        const [text, unified] =
+          model.doGenerateCalls.length === 1 ? ['Wro', 'error' as const] : ['Right', 'stop' as const];
+        return {
+          content: [{ type: 'text', text }],
+          finishReason: { unified, raw: undefined },
+          usage: USAGE,
+          warnings: [],
+        };
+      },
+    });
+    const ask = durableHandler({
+      run: async (_: null, context) => (await generateText({ model: durableModel(model, context), prompt: 'Hi' })).text,
+    });
+    expect((await runHandler(ask, null)).result).toBe('Right');
+  });
+
+  test("does not let the AI SDK's firstChunkMs end a call that is streaming", async () => {
+    const model = new MockLanguageModelV3({
+      doStream: async () => ({
+        stream: simulateReadableStream({ chunks: [...say('Sl', 'ow'), finish()], chunkDelayInMs: 30 }),
+      }),
+    });
+    const ask = durableHandler({
+      run: async (_: null, context) =>
+        streamText({ model: durableModel(model, context), prompt: 'Hi', timeout: { firstChunkMs: 100 } }).text,
+    });
+    expect(await runHandler(ask, null)).toMatchObject({ outcome: 'succeeded', result: 'Slow' });
+  });
+
+  test("streams the chunks from which the AI SDK's own conversion builds the same message", async () => {
+    const providerMetadata = { openai: { itemId: 'c1' } };
+    const source = { type: 'source', sourceType: 'url', id: 's', url: 'https://example.com/', title: 'S' } as const;
+    const search = { toolCallId: 'w', toolName: 'web', providerExecuted: true, dynamic: true };
+    const model = new MockLanguageModelV4({
+      doStream: async () => ({
+        stream: convertArrayToReadableStream([
+          { type: 'custom', kind: 'openai.compaction', providerMetadata },
+          { type: 'tool-call', input: '{}', ...search },
+          { type: 'tool-result', result: ['found'], ...search },
+          source,
+          { type: 'source', sourceType: 'document', id: 'd', mediaType: 'text/plain', title: 'D', filename: 'd.txt' },
+          { type: 'file', mediaType: 'image/png', data: { type: 'data', data: new Uint8Array([0, 255]) } },
+          { type: 'text-start', id: '0' },
+          { type: 'text-delta', id: '0', delta: 'Yes.', providerMetadata },
+          { type: 'text-end', id: '0', citations: [{ source }] },
+          { type: 'tool-call', toolCallId: 'a', toolName: 'a', input: '{}' },
+          { type: 'finish', finishReason: { unified: 'tool-calls', raw: undefined }, usage: USAGE },
+        ]),
+      }),
+    });
+    const tools = { a: tool({ inputSchema, title: 'A', metadata: { icon: 'a' }, execute: () => 1 }) };
+    const agent = durableHandler({
+      run: async (_: null, context) =>
+        streamText({ model: durableModel(model, context), tools: durableTools(tools, context), prompt: 'Hi' }).text,
+    });
+    const toParts = async (stream: ReadableStream<UIMessageChunk>) =>
+      (await Array.fromAsync(readUIMessageStream({ stream, terminateOnError: true }))).at(-1)?.parts;
+    const plain = await toParts(streamText({ model, tools, prompt: 'Hi' }).toUIMessageStream({ sendSources: true }));
+    const chunks = listChunks(await runHandler(agent, null)).filter(({ type }) => type !== 'tool-start');
+    expect(plain).toHaveLength(8);
+    expect(await toParts(convertArrayToReadableStream(chunks as UIMessageChunk[]))).toEqual(plain);
   });
 
   test.each([

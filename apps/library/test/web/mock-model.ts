@@ -10,8 +10,8 @@ export const USAGE = {
   outputTokens: { total: 5, text: 5, reasoning: 0 },
 };
 
-export function finish(unified: 'stop' | 'tool-calls' = 'stop'): Part {
-  return { type: 'finish', finishReason: { unified, raw: undefined }, usage: USAGE };
+export function finish(unified: 'stop' | 'tool-calls' | 'error' | 'other' = 'stop', raw?: string): Part {
+  return { type: 'finish', finishReason: { unified, raw }, usage: USAGE };
 }
 
 export function say(...deltas: readonly string[]): Part[] {

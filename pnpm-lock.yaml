@@ -1267,6 +1267,9 @@ importers:
       '@reeve/wire':
         specifier: workspace:*
         version: link:../../coordination/wire
+      fast-check:
+        specifier: 5.0.1
+        version: 5.0.1
       get-port:
         specifier: 7.2.0
         version: 7.2.0

@@ -68,7 +68,20 @@ async function createCertificate({ name, extensions, authority }: CertificateReq
   certificate.setSubject([{ name: 'commonName', value: name }]);
   const issuer = authority === undefined ? certificate : pki.certificateFromPem(authority.certificate);
   certificate.setIssuer(issuer.subject.attributes);
-  certificate.setExtensions(extensions);
+  // RFC 5280 requires both identifiers, and so does strict verification, which is the default of Python 3.13 and newer.
+  certificate.setExtensions([
+    ...extensions,
+    { name: 'subjectKeyIdentifier' },
+    { name: 'authorityKeyIdentifier', keyIdentifier: readKeyIdentifier(issuer) },
+  ]);
   certificate.sign(pki.privateKeyFromPem(authority?.key ?? key), md.sha256.create());
   return { certificate: pki.certificateToPem(certificate).replaceAll('\r\n', '\n'), key };
+}
+
+/** An operator's own authority may have derived its identifier in another way, and a different one breaks the chain. */
+function readKeyIdentifier(issuer: forge.pki.Certificate): string {
+  const stated = issuer.getExtension('subjectKeyIdentifier') as { readonly subjectKeyIdentifier: string } | null;
+  return stated
+    ? forge.util.hexToBytes(stated.subjectKeyIdentifier)
+    : forge.pki.getPublicKeyFingerprint(issuer.publicKey, { type: 'RSAPublicKey', encoding: 'binary' });
 }

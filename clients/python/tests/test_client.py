@@ -8,6 +8,7 @@ import os
 import pickle
 import ssl
 import subprocess
+import sys
 from collections.abc import AsyncIterable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
@@ -325,6 +326,35 @@ def test_tls_needs_the_private_ca(
     assert console.requests[0].client_port == console.requests[1].client_port
     monkeypatch.setenv("REEVE_TLS_CA", str(certificate))
     assert run(connect(console).submit("add")).id == TASK_ID
+
+
+@pytest.mark.parametrize(
+    ("names", "advice"),
+    [
+        ("subjectAltName=DNS:elsewhere", "host name or address"),
+        pytest.param(
+            "subjectAltName=IP:127.0.0.1\nauthorityKeyIdentifier=none",
+            "reeve rotate authority",
+            marks=pytest.mark.skipif(sys.version_info < (3, 13), reason="verifies strictly from Python 3.13"),
+        ),
+    ],
+)
+def test_the_advice_on_a_certificate_of_the_trusted_ca_names_its_fault(
+    serve: Serve, tmp_path: Path, names: str, advice: str
+) -> None:
+    (tmp_path / "names").write_text(names)
+    request = "openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+    commands = [
+        f"{request} -x509 -subj /CN=ca -addext keyUsage=keyCertSign -keyout ca.key -out ca.pem",
+        f"{request} -subj /CN=host -keyout host.key -out host.csr",
+        "openssl x509 -req -in host.csr -CA ca.pem -CAkey ca.key -extfile names -out host.pem",
+    ]
+    for command in commands:
+        subprocess.run(command.split(), cwd=tmp_path, check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "host.pem", tmp_path / "host.key")
+    reeve = Reeve(serve(accept, tls=context).url, api_key="secret", tls=tmp_path / "ca.pem")
+    assert advice in str(fail(lambda: reeve.submit("add")).advice)
 
 
 def test_threads_share_a_client(serve: Serve) -> None:

@@ -252,7 +252,7 @@ def test_a_thread_that_ignores_its_stop_is_reported_and_keeps_its_slot(console: 
 
 
 @pytest.mark.usefixtures("short_grace")
-@pytest.mark.parametrize("name", ["in_thread", "in_coroutine"])
+@pytest.mark.parametrize("name", ["in_thread", "in_coroutine", "wrapped"])
 def test_a_thread_that_ignores_its_stop_keeps_the_limits_of_its_task(console: MemoryConsole, name: str) -> None:
     started, released = threading.Event(), threading.Event()
 
@@ -264,7 +264,9 @@ def test_a_thread_that_ignores_its_stop_keeps_the_limits_of_its_task(console: Me
     async def in_coroutine() -> None:
         await asyncio.to_thread(block)
 
-    with working(console, handler(name="in_thread")(block), in_coroutine, concurrency=2):
+    wrapped = handler(name="wrapped")(lambda: in_coroutine())
+
+    with working(console, handler(name="in_thread")(block), in_coroutine, wrapped, concurrency=2):
         stuck = console.add(name, None, holdsLimits=True)
         assert started.wait(WAIT_SECONDS)
         console.stop(stuck, "timed_out")

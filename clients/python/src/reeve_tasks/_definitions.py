@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-import sys
 import types
-import typing
 from collections.abc import Callable, Coroutine, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
@@ -14,6 +12,7 @@ from ._codec import decode, encode
 from ._errors import ReeveError, invalid_argument, quote
 from ._json import InvalidValueError
 from ._options import HANDLER_OPTIONS, TASK_OPTIONS, HandlerOptions, merge_defaults, to_wire_options
+from ._signature import list_parameters, read_signature, resolve_annotation
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -45,7 +44,8 @@ class Handler(Generic[P, R]):
         self.name: str = getattr(function, "__name__", "") if name is None else name
         self.is_durable = is_durable
         self.is_pinned = is_pinned
-        self.is_async = _is_async(function)
+        self.is_async = _is_async(function) or (is_durable and _is_async(inspect.unwrap(function)))
+        """Whether it is called on the event loop. A `def` wrapper may block, whatever it wraps."""
         self.defaults: Mapping[str, Any] = to_wire_options(options, HANDLER_OPTIONS)
         """The default options, as the HTTP API spells them."""
         if self.name in ("", "<lambda>"):
@@ -57,7 +57,7 @@ class Handler(Generic[P, R]):
             raise invalid_argument("A durable handler cannot run at most once.", advice)
         if self.defaults.get("repeat") == "once" and self.defaults.get("retries"):
             raise invalid_argument("An at-most-once task cannot have retries.", "Remove `once` or `retries`.")
-        self._parameters = _list_parameters(function, self.name)
+        self._parameters = list_parameters(function, self.name)
 
     @functools.cached_property
     def payload_type(self) -> Any:
@@ -67,7 +67,7 @@ class Handler(Generic[P, R]):
     @functools.cached_property
     def result_type(self) -> Any:
         """The annotation of the result."""
-        return self._resolve(inspect.signature(self.function).return_annotation)
+        return self._resolve(read_signature(self.function).return_annotation)
 
     def __call__(self, payload: P | None = None, context: Any = None) -> Any:
         """Calls the function here and now, with as many arguments as it takes. It does not submit a task."""
@@ -77,34 +77,16 @@ class Handler(Generic[P, R]):
         return f"<Handler {self.name}>"
 
     def _resolve(self, annotation: object) -> Any:
-        if annotation is inspect.Parameter.empty:
-            return Any
-        function = inspect.unwrap(self.function)
-        module = sys.modules.get(function.__module__)
-        names: dict[str, Any] = getattr(function, "__globals__", vars(module) if module else {})
-        # One by one, because the type of the context may be imported for the type checker only.
-        holder = types.SimpleNamespace(__annotations__={"value": annotation})
         try:
-            return typing.get_type_hints(holder, names, include_extras=True)["value"]
+            return resolve_annotation(self.function, annotation)
         except NameError as error:
             advice = "Define or import the type at the top level of the module, outside of TYPE_CHECKING."
             raise invalid_argument(f"Cannot resolve an annotation of {self.name!r}: {error}.", advice) from error
 
 
 def _is_async(function: Callable[..., Any]) -> bool:
-    """Also recognizes a coroutine function under a plain decorator, and an object with an async __call__."""
-    return any(map(inspect.iscoroutinefunction, (function, inspect.unwrap(function), type(function).__call__)))
-
-
-def _list_parameters(function: Callable[..., Any], name: str) -> list[inspect.Parameter]:
-    """Returns the parameters that receive the payload and the context."""
-    parameters = list(inspect.signature(function).parameters.values())
-    taken = [one for one in parameters if one.kind in (one.POSITIONAL_ONLY, one.POSITIONAL_OR_KEYWORD)][:2]
-    for one in parameters[len(taken) :]:
-        if one.default is one.empty and one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD):
-            advice = "A handler takes (payload, context). Put several values into one dataclass."
-            raise invalid_argument(f"The handler {name!r} requires the argument {one.name!r}.", advice)
-    return taken
+    """Also recognizes an object with an async __call__."""
+    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
 
 
 class HandlerDecorator(Protocol):

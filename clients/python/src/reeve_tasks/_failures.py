@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
@@ -43,6 +44,24 @@ class RetryAfter(Exception):
 
     def __str__(self) -> str:
         return self.message
+
+
+def list_members(error: BaseException) -> Sequence[BaseException]:
+    """Returns the members of an exception group, also of the backport for Python 3.10."""
+    is_group = any(base.__name__ == "BaseExceptionGroup" for base in type(error).__mro__)
+    return getattr(error, "exceptions", ()) if is_group else ()
+
+
+def list_leaves(error: BaseException) -> list[BaseException]:
+    """Flattens exception groups. A group that is itself a `DoNotRetry` or `RetryAfter` is a leaf."""
+    leaves, pending = list[BaseException](), [error]
+    while pending:
+        one = pending.pop()
+        if not isinstance(one, DoNotRetry | RetryAfter) and (members := list_members(one)):
+            pending += reversed(members)
+        else:
+            leaves.append(one)
+    return leaves
 
 
 def _to_seconds(delay: object) -> float:

@@ -6,9 +6,10 @@ import contextlib
 from collections.abc import Mapping
 from typing import Any
 
+from .._failures import list_members
 from .._json import InvalidValueError
 from .._worker.link import Json
-from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception
+from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception, find_decisive
 
 CAUSES_MAX = 10_000
 SUBJECT_LENGTH_MAX = 150
@@ -32,8 +33,8 @@ def to_unreadable(subject: str, error: InvalidValueError) -> Json:
     return {"cannotRead": subject[:SUBJECT_LENGTH_MAX], "error": {"message": message[:MESSAGE_LENGTH_MAX]}}
 
 
-def describe_step_error(error: BaseException) -> Json:
-    end = describe_exception(error)
+def describe_step_error(raised: BaseException) -> Json:
+    end, error = describe_exception(raised), find_decisive(raised)
     details = {**end["error"], "name": type(error).__name__}
     details["message"] = details["message"].removeprefix(f"{details['name']}: ")
     for field, paths in (("code", ["code"]), ("status", ["status", "status_code", "response.status_code"])):
@@ -49,7 +50,7 @@ def describe_handler_error(error: BaseException, answered: Mapping[int, tuple[Ba
     if isinstance(error, RefusedValueError) and error.code == "result_invalid":
         return to_misuse(error.code, str(error)[:MESSAGE_LENGTH_MAX])
     end = describe_exception(error)
-    details = {**end["error"], "name": type(error).__name__}
+    details = {**end["error"], "name": type(find_decisive(error)).__name__}
     failures = _list_failed_calls(error, answered)
     if not failures:
         return {**end, "error": details}
@@ -66,9 +67,7 @@ def _list_failed_calls(error: BaseException, answered: Mapping[int, object]) -> 
     for cause in causes:
         if id(cause) in answered:
             continue
-        is_group = any(base.__name__ == "BaseExceptionGroup" for base in type(cause).__mro__)
-        members: tuple[BaseException, ...] = getattr(cause, "exceptions", ()) if is_group else ()
-        for inner in (*members, cause.__cause__ if cause.__suppress_context__ else cause.__context__):
+        for inner in (*list_members(cause), cause.__cause__ if cause.__suppress_context__ else cause.__context__):
             if inner is not None and id(inner) not in seen and len(causes) < CAUSES_MAX:
                 causes.append(inner)
                 seen.add(id(inner))

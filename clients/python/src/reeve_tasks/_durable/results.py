@@ -12,6 +12,7 @@ from typing import Any
 
 from .._codec import encode, find_decoder
 from .._json import InvalidValueError, dumps
+from .._signature import read_signature, resolve_annotation
 from .._worker.outcome import VALUE_BYTES_MAX
 from .lambdas import find_called
 
@@ -32,8 +33,7 @@ def find_result_type(function: Callable[..., Any]) -> Any:
 
 
 def _read_annotation(function: Any) -> Any:
-    holder = types.SimpleNamespace(__annotations__={"value": function.__annotations__["return"]})
-    annotation = typing.get_type_hints(holder, function.__globals__, include_extras=True)["value"]
+    annotation = resolve_annotation(function, read_signature(function).return_annotation)
     is_awaitable = typing.get_origin(annotation) in (abc.Awaitable, abc.Coroutine)
     return typing.get_args(annotation)[-1] if is_awaitable else annotation
 

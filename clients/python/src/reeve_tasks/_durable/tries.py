@@ -17,9 +17,10 @@ from .._codec import decode
 from .._errors import ReeveError, quote
 from .._failures import RetryAfter
 from .._json import InvalidValueError
+from .._signature import read_signature
 from .._worker.django_connections import close_django_connections, own_django_connections
 from .._worker.link import Json
-from .._worker.outcome import find_deferral
+from .._worker.outcome import find_decisive, find_deferral
 from .._worker.run import Run
 from .._worker.task_log import current_log, log
 from .._worker.threads import Threads, on_offload
@@ -196,12 +197,12 @@ class Try:
             # the console abandons it after the grace period.
             outcomes = await asyncio.gather(*map(asyncio.wrap_future, self._jobs.copy()), return_exceptions=True)
             # The cancellation has kept a thread's `RetryAfter` from reaching the coroutine.
-            error = next((one for one in (error, *outcomes) if isinstance(one, RetryAfter)), error)
+            error = next((one for one in (error, *outcomes) if _asks_for_delay(one)), error)
         self._end(result, error)
 
     def _track(self, job: Future[Any]) -> None:
         def forget(_: object) -> None:
-            if self._run.stop_reason != "draining" or job.cancelled() or not isinstance(job.exception(), RetryAfter):
+            if self._run.stop_reason != "draining" or job.cancelled() or not _asks_for_delay(job.exception()):
                 self._jobs.discard(job)
 
         self._jobs.add(job)
@@ -242,6 +243,10 @@ class Try:
         return {} if data is None else {"result": data}
 
 
+def _asks_for_delay(outcome: object) -> bool:
+    return isinstance(outcome, BaseException) and isinstance(find_decisive(outcome), RetryAfter)
+
+
 def _no_longer_awaited() -> ReeveError:
     return ReeveError("aborted", "The handler no longer waits for this step.")
 
@@ -257,7 +262,7 @@ def _discard(awaitable: Awaitable[object]) -> None:
 def _count_arguments(function: Callable[..., Any]) -> int:
     """A parameter with a default binds a loop variable, as in `lambda item=item: send(item)`."""
     try:
-        parameters = inspect.signature(function).parameters.values()
+        parameters = read_signature(function).parameters.values()
     except (TypeError, ValueError):
         return 0
     return sum(one.default is one.empty and one.kind <= one.POSITIONAL_OR_KEYWORD for one in parameters)

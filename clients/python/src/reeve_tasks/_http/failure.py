@@ -46,9 +46,23 @@ def to_network_failure(cause: OSError, url: str, *, is_sent: bool = True) -> Fai
     error = ReeveError("unreachable", f"Cannot reach {url}: {str(cause) or type(cause).__name__}.")
     error.__cause__ = cause
     if isinstance(cause, ssl.SSLCertVerificationError):
-        error.advice = "For a private CA, set REEVE_TLS_CA to its PEM file, or pass the file as `tls`."
+        error.advice = _advise_on_certificate(cause.verify_code)
         return Failure(error, "untrusted")
     return Failure(error, "transient", may_have_run=is_sent)
+
+
+def _advise_on_certificate(code: int) -> str:
+    """The codes are X509_V_ERR_* of OpenSSL's x509_vfy.h."""
+    if code in (9, 10):
+        return "Renew the console's certificate, or correct the clock of this machine."
+    if code in (62, 64):
+        return "Use a host name or address that the console's certificate lists."
+    if 78 <= code <= 94:
+        return (
+            "Python 3.13 and newer require certificates that follow RFC 5280. Reissue the CA and its certificates; "
+            'for those of "reeve init", start with "reeve rotate authority".'
+        )
+    return "Set REEVE_TLS_CA, or pass as `tls`, the PEM file of the CA that has issued the console's certificate."
 
 
 def to_response_failure(status: int, headers: Mapping[str, str], body: bytes, url: str) -> Failure:
@@ -59,7 +73,7 @@ def to_response_failure(status: int, headers: Mapping[str, str], body: bytes, ur
             "invalid_argument", f"The request is too large for {url}.", reason="too_large", advice=advice
         )
         return Failure(error, "final", http_status=status)
-    retry_after = _parse_retry_after(headers.get("retry-after", ""))
+    retry_after = parse_retry_after(headers.get("retry-after", ""))
     problem = read_object(body) or {}
     code = problem.get("code")
     if isinstance(code, str) and ("problem+json" in headers.get("content-type", "") or code == "invalid_argument"):
@@ -103,7 +117,8 @@ def _from_problem(status: int, problem: dict[str, Any], retry_after: float | Non
     )
 
 
-def _parse_retry_after(text: str) -> float | None:
+def parse_retry_after(text: str) -> float | None:
+    """Returns seconds."""
     if text.isdecimal():
         return float(text)
     date = email.utils.parsedate_tz(text)

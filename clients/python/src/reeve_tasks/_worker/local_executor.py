@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 import sys
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from concurrent.futures import Future
 from typing import Any
 
 from .._definitions import Handler
-from .django_connections import close_django_connections
+from .django_connections import close_django_connections, own_django_connections
 from .event_loop import HandlerLoop
 from .execute import execute_async, execute_sync
 from .link import Json, Link, Outcome
@@ -67,34 +67,47 @@ class LocalExecutor:
             return self._loop
 
     def _start_async(self, run: Run, handler: Handler[Any, Any]) -> None:
-        jobs: set[Future[Any]] = set()
-
-        def track(job: Future[Any]) -> None:
-            jobs.add(job)
-            job.add_done_callback(jobs.discard)
+        offloads = _Offloads(run)
 
         async def execute() -> Outcome:
-            on_offload.set(track)
+            on_offload.set(offloads.track)
             return await execute_async(run, handler)
 
-        def settle(task: asyncio.Task[Outcome]) -> None:
-            """The threads of `asyncio.to_thread()` outlive a cancelled coroutine, and are part of its attempt."""
-            is_interrupted = run.stop_reason in ("cancelled", "timed_out")
-            running = [job for job in jobs.copy() if not job.done()] if is_interrupted else []
-            if running:
-                running[0].add_done_callback(lambda _: settle(task))
-            else:
-                _settle(run, task)
-
-        self._get_loop().start(run, execute, settle)
+        self._get_loop().start(run, execute, lambda task: offloads.outlast(lambda: _settle(run, task)))
 
     def _run_sync(self, run: Run, handler: Handler[Any, Any]) -> None:
+        offloads = _Offloads(run)
+
+        async def settle(awaitable: Awaitable[Any]) -> Any:
+            on_offload.set(offloads.track)
+            with own_django_connections():
+                return await awaitable
+
         try:
-            outcome = execute_sync(run, handler, lambda awaitable: self._get_loop().wait(run, awaitable))
+            outcome = execute_sync(run, handler, lambda awaitable: self._get_loop().wait(run, settle(awaitable)))
         except BaseException as error:  # From a logging filter or a span processor of the application.
             outcome = describe_exception(error)
         close_django_connections()
-        _finish(run, outcome)
+        offloads.outlast(lambda: _finish(run, outcome))
+
+
+class _Offloads:
+    """The threads of `asyncio.to_thread()` outlive a cancelled coroutine, and are part of its attempt."""
+
+    def __init__(self, run: Run) -> None:
+        self._run, self._jobs = run, set[Future[Any]]()
+
+    def track(self, job: Future[Any]) -> None:
+        self._jobs.add(job)
+        job.add_done_callback(self._jobs.discard)
+
+    def outlast(self, finish: Callable[[], None]) -> None:
+        is_interrupted = self._run.stop_reason in ("cancelled", "timed_out")
+        running = [job for job in self._jobs.copy() if not job.done()] if is_interrupted else []
+        if running:
+            running[0].add_done_callback(lambda _: self.outlast(finish))
+        else:
+            finish()
 
 
 def allow_deep_values() -> None:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import os
 import traceback
-from collections.abc import Sequence
 from typing import Any
 
 from .._codec import encode
+from .._durations import to_ms
 from .._errors import ReeveError
-from .._failures import DoNotRetry, RetryAfter
+from .._failures import DoNotRetry, RetryAfter, list_leaves, list_members
+from .._http.failure import parse_retry_after
 from .._json import InvalidValueError, dumps
 from .link import Json, Outcome
 
@@ -54,20 +55,52 @@ def find_deferral(outcome: Outcome) -> Json | None:
     return {**outcome, "again": "later"} if asks_for_delay else None
 
 
-def describe_exception(error: BaseException) -> Json:
+def find_decisive(error: BaseException) -> BaseException:
+    """Returns the member of an exception group that decides what follows the attempt, or else the error itself."""
+    leaves = list_leaves(error)
+    if final := [one for one in leaves if isinstance(one, DoNotRetry | RefusedValueError)]:
+        return final[0]
+    if delays := [one for one in leaves if isinstance(one, RetryAfter)]:
+        return max(delays, key=_estimate_delay_ms)
+    return leaves[0] if len(leaves) == 1 else error
+
+
+def describe_exception(raised: BaseException) -> Json:
     """Never raises."""
+    error = find_decisive(raised)
     is_refusal = isinstance(error, RefusedValueError)
     is_plain = is_refusal or type(error) in (DoNotRetry, RetryAfter)
     text, name = _read_message(error), type(error).__name__
     message = (text if is_plain else text and f"{name}: {text}") or name
-    details = {"message": message[:MESSAGE_LENGTH_MAX], **_describe_nested(error, NESTED_DEPTH_MAX)}
-    if stack := _format_stack(error):
+    details = {"message": message[:MESSAGE_LENGTH_MAX], **_describe_nested(raised, NESTED_DEPTH_MAX)}
+    if stack := _format_stack(raised):
         details["stack"] = stack
     if isinstance(error, RefusedValueError):
         return {"error": {"code": error.code, **details}, "again": "never"}
     if isinstance(error, RetryAfter):
-        return {"error": details, **getattr(error, "fields", {"again": "later"})}
+        end = {"error": details, **_read_delay(error)}
+        # A failure beside the delay uses up a retry, or the task could fail for ever.
+        if not all(isinstance(one, RetryAfter) and "again" in _read_delay(one) for one in list_leaves(raised)):
+            end.pop("again", None)
+        return end
     return {"error": details, **({"again": "never"} if isinstance(error, DoNotRetry) else {})}
+
+
+def _read_delay(error: RetryAfter) -> Json:
+    """A subclass may not have called the constructor."""
+    return getattr(error, "fields", {"again": "later"})
+
+
+def _estimate_delay_ms(error: RetryAfter) -> float:
+    """The console interprets a text. This only orders the delays of one group."""
+    fields = _read_delay(error)
+    if "retryAfter" not in fields:
+        return fields.get("tryAfterMs", 0)
+    try:
+        seconds = parse_retry_after(fields["retryAfter"].strip())
+        return to_ms(fields["retryAfter"] if seconds is None else seconds, "delay")
+    except (ReeveError, ValueError, OverflowError):
+        return 0
 
 
 def _read_message(error: BaseException) -> str:
@@ -100,7 +133,6 @@ def _describe_nested(error: BaseException, depth: int) -> Json:
     nested: Json = {}
     if depth > 0 and error.__cause__ is not None:
         nested["cause"] = describe(error.__cause__, depth - 1)
-    if depth > 0 and any(cls.__name__ == "BaseExceptionGroup" for cls in type(error).__mro__):
-        members: Sequence[BaseException] = getattr(error, "exceptions", ())
+    if depth > 0 and (members := list_members(error)):
         nested["errors"] = [describe(member, 0) for member in members[:MEMBERS_MAX]]
     return nested

@@ -28,7 +28,9 @@ class VirtualAttempt:
         self._run = run = Run(task, self)
 
         def wait(awaitable: Any) -> Any:
-            return asyncio.run_coroutine_threadsafe(asyncio.wait_for(awaitable, None), self._loop).result()
+            done = asyncio.run_coroutine_threadsafe(asyncio.wait_for(awaitable, None), self._loop)
+            run.on_stop(done.cancel)
+            return done.result()
 
         begun = execute_async(run, handler) if handler.is_async else asyncio.to_thread(execute_sync, run, handler, wait)
         self._is_async = handler.is_async

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
 /** These steps run tests, so a missing report is a failure. */
-const TEST_STEPS = ['test', 'simulation', 'integration', 'python', 'package'];
+const TEST_STEPS = ['test', 'simulation', 'integration', 'python', 'python-compiled', 'package'];
 const SLOWEST_SHOWN = 10;
 
 const hasFailed = ({ status }) => status === 'failed';

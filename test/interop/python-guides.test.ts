@@ -13,7 +13,7 @@ import { programKey } from '../e2e/program-key.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const guides = join(repository, 'docs/guides');
-const tools = join(homedir(), '.cache/reeve-python/bin');
+const tools = join(homedir(), '.cache/reeve-python-tools/bin');
 const examples = readdirSync(guides)
   .filter((name) => name.startsWith('python'))
   .flatMap((name) => examplesIn(name, readFileSync(join(guides, name), 'utf8')));

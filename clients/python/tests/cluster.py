@@ -8,7 +8,9 @@ import json
 import os
 import signal
 import socket
+import ssl
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -41,15 +43,20 @@ def find_free_port() -> int:
 class Console:
     """A console process that can be killed, and started again on the same port."""
 
+    scheme = "http"
+
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.port = find_free_port()
-        self.origin = f"http://127.0.0.1:{self.port}"
+        self.origin = f"{self.scheme}://127.0.0.1:{self.port}"
         self._spawn()
 
     @property
     def url(self) -> str:
         return f"{self.origin}/#key={self._cluster.key}"
+
+    def connect(self) -> http.client.HTTPConnection:
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS)
 
     def kill(self) -> None:
         self.process.kill()
@@ -68,7 +75,7 @@ class Console:
 
     def _is_ready(self) -> bool:
         assert self.process.poll() is None, f"the console has exited; see {self._cluster.log}"
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS)
+        connection = self.connect()
         try:
             connection.request("GET", "/api/v1/schedules", headers={"Authorization": f"Bearer {self._cluster.key}"})
             return connection.getresponse().status == 200
@@ -78,17 +85,40 @@ class Console:
             connection.close()
 
 
+class SecureConsole(Console):
+    """The console of `reeve serve`, with a certificate from `reeve init`."""
+
+    scheme = "https"
+
+    def connect(self) -> http.client.HTTPConnection:
+        context = ssl.create_default_context(cafile=self._cluster.authority)
+        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=WAIT_SECONDS, context=context)
+
+    def _spawn(self) -> None:
+        cluster = self._cluster
+        cluster.cli("init", str(cluster.authority.parent), "--hosts", "127.0.0.1")
+        settings = {
+            **dict.fromkeys(("coordinator", "master", "history"), False),
+            "connect": cluster.connect,
+            "console": {"sharedKey": True},
+            "http": {"port": self.port, "cert": str(cluster.authority.parent / "127.0.0.1/tls.pem")},
+        }
+        (cluster.directory / "console.json").write_text(json.dumps(settings))
+        self.process = cluster.spawn(*REEVE, "serve", "--config", "console.json")
+
+
 class Cluster:
     """A coordinator, a master and a console, without workers. Tests share it, so each uses its own queue."""
 
     key: str
     """An API key with all rights."""
     console: Console
-    """Shared. A test that kills a console starts its own."""
+    """Shared, and behind TLS. A test that kills a console starts its own."""
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.log = directory / "cluster.log"
+        self.authority = directory / "init/ca.pem"
         self.connect = ""
         self._processes: list[subprocess.Popen[bytes]] = []
         self._history: subprocess.Popen[bytes] | None = None
@@ -105,7 +135,7 @@ class Cluster:
         line = up.stdout.readline()
         assert line, f"reeve up has failed: {self.log.read_text()}"
         self.connect = json.loads(line)["connect"]
-        self.console = Console(self)
+        self.console = SecureConsole(self)
         self.key = self.create_key("tests", RIGHTS)
         self.console.wait_until_ready()
 
@@ -121,11 +151,13 @@ class Cluster:
         self, *argv: str, env: dict[str, str] | None = None, stdout: int | None = None
     ) -> subprocess.Popen[bytes]:
         """Starts a process that ends with the cluster at the latest. Its output goes to `log`."""
+        # To a `reeve` command, the variable would mean TLS to the coordinator.
+        trust = {"REEVE_TLS_CA": str(self.authority)} if argv[0] == sys.executable else {}
         with self.log.open("ab") as log:
             process = subprocess.Popen(
                 argv,
                 cwd=self.directory,
-                env={**self._environment, **(env or {})},
+                env={**self._environment, **trust, **(env or {})},
                 stdin=subprocess.DEVNULL,
                 stdout=log if stdout is None else stdout,
                 stderr=log,

@@ -15,6 +15,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     started = Cluster(tmp_path_factory.mktemp("cluster"))
     try:
         started.start()
-        yield started
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("REEVE_TLS_CA", str(started.authority))
+            yield started
     finally:
         started.stop()

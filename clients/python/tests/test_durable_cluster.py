@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import collections
-import http.client
 import http.server
 import json
 import shutil
@@ -40,7 +39,7 @@ def start_worker(
 
 
 def read_steps(cluster: Cluster, task: Task[Any]) -> list[dict[str, Any]]:
-    connection = http.client.HTTPConnection("127.0.0.1", cluster.console.port)
+    connection = cluster.console.connect()
     connection.request("GET", f"/api/v1/tasks/{task.id}/steps", headers={"Authorization": f"Bearer {cluster.key}"})
     steps = json.load(connection.getresponse())["steps"]
     connection.close()
@@ -130,7 +129,7 @@ class Trap(http.server.ThreadingHTTPServer):
         self.seen: set[str] = set()
         self.lock = threading.Lock()
         self.sprung = threading.Event()
-        self.url = console.url.replace(str(console.port), str(self.server_port), 1)
+        self.url = console.url.replace(console.origin, f"http://127.0.0.1:{self.server_port}")
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def is_due(self, body: bytes) -> bool:
@@ -154,7 +153,7 @@ class _Relay(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         is_due = trap.is_due(body)
         if not (is_due and trap.when == "before"):
-            connection = http.client.HTTPConnection("127.0.0.1", trap.console.port, timeout=60)
+            connection = trap.console.connect()
             headers = {name: value for name, value in self.headers.items() if name.lower() != "host"}
             connection.request(self.command, self.path, body, headers)
             response = connection.getresponse()

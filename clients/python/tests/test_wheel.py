@@ -11,7 +11,7 @@ import pytest
 
 from .cluster import ROOT, Cluster
 
-TOOLS = Path.home() / ".cache/reeve-python/bin"
+TOOLS = Path.home() / ".cache/reeve-python-tools/bin"
 VERSION = json.loads((ROOT / "package.json").read_text())["version"]
 NAME = f"reeve_tasks-{VERSION}-py3-none-any.whl"
 WHEEL = ROOT / "dist/clients" / NAME
@@ -46,7 +46,7 @@ def test_pip_installs_the_package(source: str, cluster: Cluster, tmp_path: Path)
         "git": f"git+{ROOT.as_uri()}#subdirectory=clients/python",
     }[source]
     install = [TOOLS / "pip", "install", "--no-index", "--no-build-isolation", "--target", tmp_path, address]
-    subprocess.run(install, check=True)
+    subprocess.run([*install, "--cert", cluster.authority], check=True)
     assert (tmp_path / "reeve_tasks/py.typed").exists()
 
 

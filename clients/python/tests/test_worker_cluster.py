@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import http.client
 import signal
 import subprocess
 import sys
@@ -76,7 +75,7 @@ def test_the_log_of_a_handler_that_only_logs_shows_while_it_runs(
     task = client.submit("diary", str(source), queue=queue)
 
     def read_log() -> bytes:
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", cluster.console.port)) as connection:
+        with contextlib.closing(cluster.console.connect()) as connection:
             headers = {"Authorization": f"Bearer {cluster.key}"}
             connection.request("GET", f"/api/v1/tasks/{task.id}/logs", headers=headers)
             return connection.getresponse().read()

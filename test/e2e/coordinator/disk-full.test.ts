@@ -55,8 +55,8 @@ test.each([
     const client = await connect({ servers: `127.0.0.1:${port}` });
     for (let n = 0; n < FIRST_ZNODES; n += 1) await createZnode(client, n);
     const filler = `/proc/${coordinator.pid}/root${directory}/filler`;
-    const { bavail, bsize } = statfsSync(filler);
-    appendFileSync(filler, Buffer.alloc(bavail * bsize - LEFT_FREE_BYTES));
+    const { bavail, frsize } = statfsSync(filler);
+    appendFileSync(filler, Buffer.alloc(bavail * frsize - LEFT_FREE_BYTES));
     const isCritical = async () => /^Pressure: disk critical/m.test(await fourLetterWord(port, 'srvr'));
     // Writes could use up so small a reserve between two measurements of the disk.
     if (expected === 'quota_exceeded')

@@ -1,7 +1,8 @@
-import { appendFile, rm, statfs } from 'node:fs/promises';
+import { appendFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
 import { codeOf, MEBIBYTE, messageOf } from '@reeve/base';
+import { readDiskSpace } from '@reeve/base/platform';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 import { HistoryError } from '../history-error.ts';
@@ -107,8 +108,7 @@ class SqliteDriver implements Driver {
 
   async requireSpace(): Promise<void> {
     const { directory, freeBytesMin } = this.#options;
-    const { bavail, bsize } = await statfs(directory);
-    if (bavail * bsize >= freeBytesMin) return;
+    if ((await readDiskSpace(directory)).freeBytes >= freeBytesMin) return;
     throw new HistoryError(
       { code: 'disk_low' },
       `The disk of ${directory} has less than ${Math.ceil(freeBytesMin / MEBIBYTE)} MiB free. Free some space, or lower --retain-size or --min-free.`,

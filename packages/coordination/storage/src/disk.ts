@@ -1,7 +1,7 @@
 import { close, constants, fdatasync, fsync, ftruncate, open, read, write } from 'node:fs';
-import { readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { readdir, rename, rm, stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { isDsyncDurable } from '@reeve/base/platform';
+import { isDsyncDurable, readDiskSpace } from '@reeve/base/platform';
 import { makeDirectory } from './make-directory.ts';
 
 export interface DiskFile {
@@ -67,8 +67,7 @@ export const nodeDisk: Disk = {
     return (await stat(path)).size;
   },
   async spaceLeft(directory) {
-    const { bavail, bsize } = await statfs(directory);
-    return bavail * bsize;
+    return (await readDiskSpace(directory)).freeBytes;
   },
   rename,
   remove: (path) => rm(path, { force: true }),

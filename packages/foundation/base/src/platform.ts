@@ -1,6 +1,7 @@
 /** The differences between operating systems. Functions take the platform as an argument so that tests can vary it. */
 
 import { readFileSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { findCgroupLimitBytes } from './cgroup.ts';
 import { CodedError, ignoreCodes } from './errors.ts';
@@ -30,6 +31,24 @@ export function requirePosix(feature: string, platform: NodeJS.Platform = proces
  */
 export function isDsyncDurable(platform: NodeJS.Platform = process.platform): boolean {
   return platform === 'linux';
+}
+
+export interface DiskSpace {
+  readonly totalBytes: number;
+  /** Available without privileges. */
+  readonly freeBytes: number;
+}
+
+type BlockCounts = Readonly<Record<'blocks' | 'bavail' | 'bsize', number> & { frsize?: number }>;
+
+/** Measures the file system of a directory. */
+export async function readDiskSpace(
+  directory: string,
+  count: (directory: string) => Promise<BlockCounts> = statfs,
+): Promise<DiskSpace> {
+  // `bsize` is only the transfer size, which is 256 blocks on virtiofs. Node.js reports `frsize` since 26.1.
+  const { blocks, bavail, bsize, frsize = bsize } = await count(directory);
+  return { totalBytes: blocks * frsize, freeBytes: Math.max(0, bavail) * frsize };
 }
 
 /**

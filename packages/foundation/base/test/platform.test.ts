@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
-import { isDsyncDurable, memoryLimitBytes, requirePosix, signalGroup } from '../src/platform.ts';
+import { isDsyncDurable, memoryLimitBytes, readDiskSpace, requirePosix, signalGroup } from '../src/platform.ts';
 
 const GIB = 2 ** 30;
 const unsupported = expect.objectContaining({
@@ -38,4 +38,9 @@ test.each([
   ["the machine's memory under a higher limit", 128 * GIB, 64 * GIB],
 ])('memoryLimitBytes() returns %s', (_, container, expected) => {
   expect(memoryLimitBytes(container, 64 * GIB)).toBe(expected);
+});
+
+test('readDiskSpace() counts in fragments, which are smaller than the transfer size on virtiofs', async () => {
+  const virtiofs = async () => ({ bsize: 2 ** 20, frsize: 4_096, blocks: 2 ** 20, bavail: 2 ** 18 });
+  expect(await readDiskSpace('/data', virtiofs)).toEqual({ totalBytes: 4 * GIB, freeBytes: GIB });
 });

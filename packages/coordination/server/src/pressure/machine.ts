@@ -1,7 +1,6 @@
-import { statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import { cgroupLimitBytes, readKernelFile } from '@reeve/base/platform';
+import { cgroupLimitBytes, readDiskSpace, readKernelFile } from '@reeve/base/platform';
 import type { DiskSpace } from './capacity.ts';
 
 /** The most memory that this process can use, and what imposes the limit. */
@@ -33,9 +32,8 @@ export const thisMachine: Machine = {
     return { usedBytes, limitBytes };
   },
   async diskSpace(directory) {
-    const found = await statfs(directory).catch(() => undefined);
-    if (found === undefined || found.blocks === 0) return undefined;
-    return { totalBytes: found.blocks * found.bsize, freeBytes: Math.max(0, found.bavail) * found.bsize };
+    const found = await readDiskSpace(directory).catch(() => undefined);
+    return found?.totalBytes === 0 ? undefined : found;
   },
 };
 

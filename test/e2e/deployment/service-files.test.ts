@@ -28,6 +28,11 @@ describe('the systemd units', () => {
     expect(files).toContain('deploy');
   });
 
+  test.each(['reeve.service', 'reeve-agent.service'])('%s has no setting that blocks the devices of tasks', (name) => {
+    const unit = readFileSync(join(directory, name), 'utf8');
+    expect(unit).not.toMatch(/^(ProtectClock|PrivateDevices|DeviceAllow|DevicePolicy)=/m);
+  });
+
   (hasSystemd ? test : test.skip).each(units)('systemd has nothing to say against %s', (name) => {
     const file = join(temporaryDirectory(), name);
     const unit = readFileSync(join(directory, name), 'utf8');

@@ -150,7 +150,10 @@ test('without links, a console refuses new links and the sessions of earlier one
 
 test('each tab finishes its own sign-in, in time and in its own browser', () => {
   const attempts = new SignInAttempts(cookies);
-  const [a, b] = [attempts.start('', '/a', 0), attempts.start('', '/b', 0)];
+  const [a, b] = [
+    attempts.start('', { path: '/a', skipsGroups: false }, 0),
+    attempts.start('', { path: '/b', skipsGroups: false }, 0),
+  ];
   const header = toHeader(...a.cookies, ...b.cookies);
   expect(a.cookies[0]).toMatch(/^__Host-.*; Secure; HttpOnly; SameSite=Lax; Max-Age=1800$/);
   expect(attempts.finish(header, a.challenge.state, 1)).toMatchObject({ path: '/a', challenge: a.challenge });
@@ -162,8 +165,10 @@ test('each tab finishes its own sign-in, in time and in its own browser', () => 
 
 test('abandoned sign-ins are dropped, oldest first', () => {
   const attempts = new SignInAttempts(cookies);
-  const pending = [1, 2, 3].flatMap(() => attempts.start('', `/${'a'.repeat(1_000)}`, 0).cookies);
-  const [, ...cleared] = attempts.start(toHeader(...pending), '/', 0).cookies;
+  const pending = [1, 2, 3].flatMap(
+    () => attempts.start('', { path: `/${'a'.repeat(1_000)}`, skipsGroups: false }, 0).cookies,
+  );
+  const [, ...cleared] = attempts.start(toHeader(...pending), { path: '/', skipsGroups: false }, 0).cookies;
   expect(toHeader(...cleared)).toBe(`${pending[0]?.split('=')[0]}=`);
 });
 

@@ -12,6 +12,8 @@ export class IdentityProvider {
   /** Added to the next ID tokens. */
   claims: object = {};
   userInfo: object = {};
+  /** It lists `groups` even if the client may not ask for it, as Keycloak does. */
+  refusedScopes: readonly string[] = [];
   fault: 'down' | 'silent' | 'huge' | 'forged' | undefined;
   #key = createKey();
   readonly #requests = new Map<string, URLSearchParams>();
@@ -39,7 +41,9 @@ export class IdentityProvider {
   approve(location: string): string {
     const [code, request] = [randomUUID(), new URL(location).searchParams];
     this.#requests.set(code, request);
-    return `${new URL(request.get('redirect_uri') ?? '').pathname}?code=${code}&state=${request.get('state')}`;
+    const isRefused = this.refusedScopes.some((scope) => request.get('scope')?.split(' ').includes(scope));
+    const answer = isRefused ? 'error=invalid_scope' : `code=${code}`;
+    return `${new URL(request.get('redirect_uri') ?? '').pathname}?${answer}&state=${request.get('state')}`;
   }
 
   async #answer(request: IncomingMessage): Promise<readonly [number, object]> {
@@ -54,6 +58,7 @@ export class IdentityProvider {
       token_endpoint: `${issuer}token`,
       userinfo_endpoint: `${issuer}me`,
       jwks_uri: `${issuer}keys`,
+      scopes_supported: ['openid', 'email', 'profile', 'groups'],
       id_token_signing_alg_values_supported: ['ES256'],
       token_endpoint_auth_methods_supported: ['client_secret_basic', 'client_secret_post'],
     };

@@ -37,7 +37,7 @@ beforeAll(async () => {
 }, 90_000);
 
 beforeEach(() => {
-  Object.assign(provider, { claims: ADA, userInfo: {}, fault: undefined });
+  Object.assign(provider, { claims: ADA, userInfo: {}, fault: undefined, refusedScopes: [] });
 });
 
 const toCookie = ({ headers }: Awaited<ReturnType<TestConsole['send']>>) =>
@@ -100,6 +100,18 @@ test('a wrong state, a foreign return address and a forged signature are refused
   expect([foreign.status, foreign.headers.location, foreign.body.includes('<b>')]).toEqual([400, undefined, false]);
   provider.fault = 'forged';
   expect((await signIn()).reason).toBe('invalid_token');
+});
+
+test.each([
+  ['groups', 200, 'content="0;url=/tasks"'],
+  ['profile', 502, '--oidc-scopes'],
+])('if the provider refuses the scope %s, a second attempt leaves out groups', async (scope, status, text) => {
+  provider.refusedScopes = [scope];
+  const refused = await signIn();
+  const { location = '' } = refused.headers;
+  expect(new URL(location).searchParams.get('scope')).toBe('openid email profile');
+  const page = await navigate(consoles[0], provider.approve(location), refused.cookie);
+  expect([page.status, page.body]).toEqual([status, expect.stringContaining(text)]);
 });
 
 test('a rotated signing key is accepted at once', async () => {

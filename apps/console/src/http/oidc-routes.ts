@@ -42,15 +42,24 @@ const start: Step = async (login, navigation) => {
   // The state cookie must be set for the host of the callback. A proxy may replace `Host`, so redirect only once.
   if (request.headers.host !== login.publicUrl.host && !query.has('moved'))
     return reply.redirect(`${login.publicUrl.origin}${toStartUrl(navigation.path)}&moved`);
-  const { url, cookies } = await login.start(request.headers.cookie ?? '', navigation.path, Date.now());
-  return reply.header('set-cookie', cookies).header('referrer-policy', 'no-referrer').redirect(url.href);
+  return redirectToProvider(login, navigation, { skipsGroups: false });
 };
+
+async function redirectToProvider(
+  login: OidcLogin,
+  { request, reply, path }: Navigation,
+  { skipsGroups }: { readonly skipsGroups: boolean },
+): Promise<FastifyReply> {
+  const { url, cookies } = await login.start(request.headers.cookie ?? '', { path, skipsGroups }, Date.now());
+  return reply.header('set-cookie', cookies).header('referrer-policy', 'no-referrer').redirect(url.href);
+}
 
 const finish: Step = async (login, navigation, { guard, state }) => {
   const { request, reply, query } = navigation;
   const attempt = login.resume(request.headers.cookie ?? '', query, Date.now());
   navigation.path = attempt.path;
   reply.header('set-cookie', attempt.cookie);
+  if (login.isGroupsScopeRefused(query, attempt)) return redirectToProvider(login, navigation, { skipsGroups: true });
   const { caller, cookies } = await login.finish(query, attempt);
   const may = listRights(caller.rights);
   const hasOverflow = caller.user?.gaps?.includes('groups_overflow') === true;

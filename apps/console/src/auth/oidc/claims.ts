@@ -21,7 +21,7 @@ export function readUser(sources: readonly Claims[], groupsClaim: string): User 
     ({ email_verified: isVerified, email }) =>
       (isVerified === true || isVerified === 'true') && ADDRESS.test(readText(email) ?? ''),
   );
-  const isGoogle = GOOGLE_ISSUERS.includes(sources[0]?.iss);
+  const isGoogle = isGoogleIssuer(sources[0]?.iss);
   const email = readText(verified.find((claims) => !isGoogle || isManagedByDomain(claims))?.email);
   const find = (name: string) => sources.map((claims) => readText(claims[name])).find((text) => text !== undefined);
   const label = email === undefined ? (find('email') ?? find('preferred_username')) : find('preferred_username');
@@ -32,6 +32,10 @@ export function readUser(sources: readonly Claims[], groupsClaim: string): User 
   if (email === undefined) gaps.push(verified.length === 0 ? 'email_unverified' : 'email_unmanaged');
   const groups = [...new Set(lists.flat())];
   return { via: 'oidc', subject, ...(email && { email }), ...(label && { label }), groups, gaps };
+}
+
+export function isGoogleIssuer(issuer: unknown): boolean {
+  return GOOGLE_ISSUERS.includes(issuer);
 }
 
 /** A private Google account can keep a verified company address after its owner has left. Only a managed one has `hd`. */

@@ -4,7 +4,7 @@ import type { Cookies } from '../cookies.ts';
 import { SESSION_MS_MAX } from '../users/session-lifetime.ts';
 import type { UserAccess } from '../users/user-access.ts';
 import type { Provider } from './provider.ts';
-import { SignInAttempts } from './sign-in-attempts.ts';
+import { type FinishedAttempt, SignInAttempts, type SignInRequest } from './sign-in-attempts.ts';
 import { SignInError } from './sign-in-error.ts';
 
 export const START_PATH = '/api/v1/oidc/start';
@@ -49,24 +49,36 @@ export class OidcLogin {
   }
 
   /** @throws SignInError */
-  async start(header: string, path: string, now: number): Promise<{ readonly url: URL; readonly cookies: string[] }> {
+  async start(
+    header: string,
+    request: SignInRequest,
+    now: number,
+  ): Promise<{ readonly url: URL; readonly cookies: string[] }> {
     const { provider, cookies: jar } = this.#options;
-    const { challenge, cookies } = this.#attempts.start(header, path, now);
+    const { challenge, cookies } = this.#attempts.start(header, request, now);
     // After a sign-out, make the provider ask for credentials. Its own session would otherwise sign the next person in
     // as the previous one.
-    const wasSignedOut = jar.readLax(header, SIGNED_OUT) !== undefined;
-    return { url: await provider.buildUrl(challenge, wasSignedOut ? { prompt: 'login' } : {}), cookies };
+    const asksAgain = jar.readLax(header, SIGNED_OUT) !== undefined;
+    return { url: await provider.buildUrl(challenge, { asksAgain, skipsGroups: request.skipsGroups }), cookies };
   }
 
   /** Finds the attempt of a callback. @throws SignInError `wrong_state` */
-  resume(header: string, query: URLSearchParams, now: number): ReturnType<SignInAttempts['finish']> {
+  resume(header: string, query: URLSearchParams, now: number): FinishedAttempt {
     return this.#attempts.finish(header, query.get('state') ?? '', now);
+  }
+
+  /**
+   * Whether to start again without the `groups` scope. Keycloak lists the scopes of all its clients, and refuses one
+   * that this client lacks. Its groups can come from a mapper that needs no scope.
+   */
+  isGroupsScopeRefused(query: URLSearchParams, { skipsGroups }: FinishedAttempt): boolean {
+    return query.get('error') === 'invalid_scope' && this.#options.provider.addsGroupsScope && !skipsGroups;
   }
 
   /** @throws SignInError */
   async finish(
     query: URLSearchParams,
-    { challenge }: ReturnType<SignInAttempts['finish']>,
+    { challenge }: FinishedAttempt,
   ): Promise<{ readonly caller: Caller; readonly cookies: string[] }> {
     const { provider, users, cookies } = this.#options;
     if (this.#callbacks >= CALLBACKS_MAX)

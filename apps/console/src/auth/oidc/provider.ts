@@ -2,7 +2,7 @@ import { messageOf } from '@reeve/base';
 import * as oidc from 'openid-client';
 import { excerpt } from '../../api/excerpt.ts';
 import type { User } from '../users/user.ts';
-import { type Claims, readUser } from './claims.ts';
+import { type Claims, isGoogleIssuer, readUser } from './claims.ts';
 import type { OidcOptions } from './oidc-options.ts';
 import { createProviderFetch } from './provider-fetch.ts';
 import { SignInError } from './sign-in-error.ts';
@@ -16,6 +16,13 @@ export interface Challenge {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
+}
+
+export interface AuthorizationOptions {
+  /** Whether the provider must not reuse its own session without asking the user. */
+  readonly asksAgain: boolean;
+  /** Whether to leave out the `groups` scope that the console adds by default. */
+  readonly skipsGroups: boolean;
 }
 
 export interface ProviderOptions extends OidcOptions {
@@ -43,12 +50,17 @@ export class Provider {
     await this.#explaining(() => this.#discover());
   }
 
+  /** Whether the console asks for the `groups` scope on its own, if the provider lists it. */
+  get addsGroupsScope(): boolean {
+    return this.#options.needsGroups && this.#options.scopes === undefined;
+  }
+
   /** Returns the address of the provider's sign-in page. @throws SignInError */
-  buildUrl({ state, nonce, verifier }: Challenge, { prompt }: { readonly prompt?: 'login' }): Promise<URL> {
+  buildUrl({ state, nonce, verifier }: Challenge, { asksAgain, skipsGroups }: AuthorizationOptions): Promise<URL> {
     return this.#explaining(async () => {
       const metadata = await this.#discover();
       // Some providers reject a scope that they do not know.
-      const hasGroups = this.#options.needsGroups && metadata.scopes_supported?.includes('groups') === true;
+      const hasGroups = this.addsGroupsScope && !skipsGroups && metadata.scopes_supported?.includes('groups') === true;
       const { redirectUri, scopes = hasGroups ? [...SCOPES, 'groups'] : SCOPES } = this.#options;
       return oidc.buildAuthorizationUrl(this.#configure(metadata, oidc.None()), {
         redirect_uri: redirectUri,
@@ -57,7 +69,8 @@ export class Provider {
         nonce,
         code_challenge: await oidc.calculatePKCECodeChallenge(verifier),
         code_challenge_method: 'S256',
-        ...(prompt && { prompt }),
+        // Google does not have `login`.
+        ...(asksAgain && { prompt: isGoogleIssuer(metadata.issuer) ? 'select_account' : 'login' }),
       });
     });
   }
@@ -135,7 +148,9 @@ export class Provider {
     const metadata: oidc.ServerMetadata = structuredClone({ ...found.serverMetadata(), supportsPKCE: undefined });
     if (URL.canParse(metadata.issuer) && trimSlash(new URL(metadata.issuer).href) === trimSlash(issuer.href))
       return metadata;
-    const message = `The identity provider calls itself "${excerpt(metadata.issuer)}", but --oidc-issuer is ${issuer}.`;
+    // Microsoft Entra has this placeholder at its addresses for all tenants.
+    const advice = metadata.issuer.includes('{tenantid}') ? ' Use that address with the id of your tenant.' : '';
+    const message = `The identity provider calls itself "${excerpt(metadata.issuer)}", but --oidc-issuer is ${issuer}.${advice}`;
     throw new SignInError({ code: 'provider_error' }, message);
   }
 
@@ -176,6 +191,10 @@ function explain(error: unknown, quote: (text: string) => string): SignInError {
   const isAnswer = error instanceof oidc.AuthorizationResponseError || error instanceof oidc.ResponseBodyError;
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const reason = quote(isAnswer ? [error.error, error.error_description].filter(Boolean).join(': ') : messageOf(cause));
+  if (isAnswer && error.error === 'invalid_scope') {
+    const message = `The identity provider refused the scopes (${reason}). Allow them for the client, or set --oidc-scopes.`;
+    return new SignInError({ code: 'provider_error' }, message);
+  }
   if (error instanceof oidc.AuthorizationResponseError)
     return new SignInError({ code: 'provider_refused' }, `The identity provider refused the sign-in (${reason}).`);
   if (isClientRejected(error)) {

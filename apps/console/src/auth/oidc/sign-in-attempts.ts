@@ -13,6 +13,20 @@ const PREFIX = 'in-';
 const ID_LENGTH = 8;
 const BASE = 'http://console.invalid';
 
+/** What a sign-in remembers while the browser is at the provider. */
+export interface SignInRequest {
+  /** Where the user wants to go. */
+  readonly path: string;
+  /** Whether the provider has refused the `groups` scope in an earlier attempt. */
+  readonly skipsGroups: boolean;
+}
+
+export interface FinishedAttempt extends SignInRequest {
+  readonly challenge: Challenge;
+  /** A `Set-Cookie` header that removes the attempt. */
+  readonly cookie: string;
+}
+
 /**
  * Keeps each unfinished sign-in in a cookie of its own, so that tabs do not disturb each other, and any console with
  * the same secret can finish it.
@@ -25,10 +39,14 @@ export class SignInAttempts {
   }
 
   /** Returns `Set-Cookie` headers, which also drop the oldest attempts if there are too many. */
-  start(header: string, path: string, now: number): { readonly challenge: Challenge; readonly cookies: string[] } {
+  start(
+    header: string,
+    { path, skipsGroups }: SignInRequest,
+    now: number,
+  ): { readonly challenge: Challenge; readonly cookies: string[] } {
     const seed = randomBytes(16).toString('base64url');
     const challenge = this.#derive(seed);
-    const text = `${seed}.${now + ATTEMPT_MS}.${Buffer.from(path).toString('base64url')}`;
+    const text = `${seed}.${now + ATTEMPT_MS}.${Buffer.from(path).toString('base64url')}.${Number(skipsGroups)}`;
     const cookie = this.#cookies.issueLax(toName(challenge.state), text, ATTEMPT_MS);
     let length = cookie.length;
     // Browsers send the oldest cookie first.
@@ -42,17 +60,13 @@ export class SignInAttempts {
     return { challenge, cookies: [cookie, ...surplus.map(({ name }) => this.#cookies.clearLax(name))] };
   }
 
-  /** Finds the attempt that a callback belongs to. `cookie` removes it. @throws SignInError `wrong_state` */
-  finish(
-    header: string,
-    state: string,
-    now: number,
-  ): { readonly challenge: Challenge; readonly path: string; readonly cookie: string } {
-    const [seed = '', until, path = ''] = this.#cookies.readLax(header, toName(state))?.split('.') ?? [];
+  /** Finds the attempt that a callback belongs to. @throws SignInError `wrong_state` */
+  finish(header: string, state: string, now: number): FinishedAttempt {
+    const [seed = '', until, path = '', skips] = this.#cookies.readLax(header, toName(state))?.split('.') ?? [];
     const challenge = this.#derive(seed);
     if (Number(until) > now && challenge.state === state) {
       const cookie = this.#cookies.clearLax(toName(state));
-      return { challenge, path: Buffer.from(path, 'base64url').toString(), cookie };
+      return { challenge, path: Buffer.from(path, 'base64url').toString(), skipsGroups: skips === '1', cookie };
     }
     throw new SignInError(
       { code: 'wrong_state' },

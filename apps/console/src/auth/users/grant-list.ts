@@ -7,7 +7,8 @@ const GAP_NOTES: Readonly<Record<ClaimGap, string>> = {
   groups_overflow:
     'The provider left out the groups because there are too many (groups overage in Microsoft Entra). Send only the groups that are assigned to the application, or use app roles with --oidc-groups-claim roles.',
   groups_missing: 'The provider sent no groups. Check its groups claim, --oidc-groups-claim and --oidc-scopes.',
-  email_unverified: 'The provider has not marked the address as verified (email_verified), so it matches no grant.',
+  email_unverified:
+    'The provider has not marked the address as verified (email_verified), so it matches no grant. Microsoft Entra never does. Grant a group or user:SUBJECT.',
   email_unmanaged:
     'The domain of the address does not manage this Google account (hd), so the address matches no grant. Sign in with the account of the organization, or grant user:SUBJECT.',
 };

@@ -1,6 +1,7 @@
 # Alert rules for Reeve. Add to prometheus.yml: rule_files: [reeve.rules.yaml]
 # They require metrics from all coordinators, masters, history processes and consoles, but not from workers.
 # Adjust the thresholds to your service levels.
+# A range of one minute is empty between slow scrapes, which would reset "for". So each has "or" with the latest sample.
 groups:
   - name: reeve
     rules:
@@ -35,7 +36,7 @@ groups:
 
       # The primary decides, by the handler's --max-failure-rate. The range bridges a failover.
       - alert: ReeveHandlerFails
-        expr: max by (reeve_namespace, handler) (max_over_time(reeve_handler_failing[1m])) > 0
+        expr: max by (reeve_namespace, handler) (max_over_time(reeve_handler_failing[1m]) or reeve_handler_failing) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -78,7 +79,7 @@ groups:
 
       # A history process that is down reports nothing, so the primary does.
       - alert: ReeveHistoryMissing
-        expr: max by (reeve_namespace) (max_over_time(reeve_missing_history_processes[1m])) > 0
+        expr: max by (reeve_namespace) (max_over_time(reeve_missing_history_processes[1m]) or reeve_missing_history_processes) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -225,7 +226,7 @@ groups:
 
       # The target of "reeve serve" stays up while one of its components is down.
       - alert: ReeveComponentDown
-        expr: min_over_time(reeve_component_up[1m]) == 0
+        expr: (min_over_time(reeve_component_up[1m]) or reeve_component_up) == 0
         for: 3m
         labels: { severity: warning }
         annotations:

@@ -19,8 +19,8 @@ import {
   isSerialKey,
   NOTICE_HANDLER,
   OUTBOX_ROW_VERSION,
+  parseTraceHeaders,
   type TaskId,
-  TRACE_CHARACTERS_MAX,
   type TraceContext,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
@@ -153,10 +153,7 @@ function readFields(fields: Fields, known: readonly string[]): Record<string, un
 
 function parseTrace(traceparent: unknown, tracestate: unknown = ''): TraceContext | undefined {
   if (traceparent === undefined) return undefined;
-  const isText = typeof traceparent === 'string' && typeof tracestate === 'string';
-  if (isText && traceparent.length + tracestate.length <= TRACE_CHARACTERS_MAX)
-    return { traceparent, ...(tracestate !== '' && { tracestate }) };
-  throw invalid(
-    `"traceparent" and "tracestate" must be strings of at most ${TRACE_CHARACTERS_MAX} characters together.`,
-  );
+  if (typeof traceparent === 'string' && typeof tracestate === 'string')
+    return parseTraceHeaders(traceparent, tracestate);
+  throw invalid('"traceparent" and "tracestate" must be strings.');
 }

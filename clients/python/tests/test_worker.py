@@ -639,7 +639,8 @@ def test_an_attempt_has_a_span(console: MemoryConsole, relation: str, monkeypatc
     with working(console, traced):
         task = console.run("traced", trace=context)["taskId"]
     (span,) = spans
-    related = span.parent if relation == "child" else span.links[0].context
+    related = span.links[0].context
+    assert (span.parent == related, span.attributes["messaging.system.name"]) == (relation == "child", "reeve")
     assert (related.trace_id, related.span_id, span.context.trace_id == 7) == (7, 9, relation == "child")
     assert (span.name, span.attributes["messaging.message.id"], span.status.is_ok) == ("run default", task, False)
     assert span.end_time is not None

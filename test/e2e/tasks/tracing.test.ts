@@ -72,6 +72,7 @@ test("a submit creates a span, and each attempt a linked span that is the parent
     kind: SpanKind.PRODUCER,
     parentSpanContext: { spanId: request.spanContext().spanId },
     attributes: {
+      'messaging.system.name': 'reeve',
       'messaging.system': 'reeve',
       'messaging.operation.type': 'send',
       'messaging.destination.name': 'default',
@@ -92,7 +93,8 @@ test("with trace: child, an attempt's span is a child of the submit span, also f
   expect(await (await it.reeve.submit('add', { a: 1, b: 2 }, { trace: 'child' })).result()).toBe(3);
   const [submit] = await spansOf('submit default');
   const [run] = await spansOf('run default');
-  expect(run).toMatchObject({ links: [], parentSpanContext: { spanId: submit?.spanContext().spanId } });
+  const parent = { spanId: submit?.spanContext().spanId };
+  expect(run).toMatchObject({ links: [{ context: parent }], parentSpanContext: parent });
   expect(run?.spanContext().traceId).toBe(submit?.spanContext().traceId);
   exporter.reset();
   await (await it.reeve.submit('oneTrace', null, { trace: 'child' })).result();

@@ -9,6 +9,9 @@ from typing import Any
 
 from .._errors import ReeveError
 
+# Version 1.45 of the conventions has renamed the attribute, and backends still look for the earlier name.
+SYSTEM = {"messaging.system.name": "reeve", "messaging.system": "reeve"}
+
 
 @contextlib.contextmanager
 def trace_submit(tasks: Sequence[Mapping[str, Any]]) -> Generator[dict[str, str], None, None]:
@@ -20,7 +23,7 @@ def trace_submit(tasks: Sequence[Mapping[str, Any]]) -> Generator[dict[str, str]
     queues = {task.get("queue", "default") for task in tasks}
     name = "submit"
     attributes: dict[str, Any] = {
-        "messaging.system": "reeve",
+        **SYSTEM,
         "messaging.operation.name": "submit",
         "messaging.operation.type": "send",
     }

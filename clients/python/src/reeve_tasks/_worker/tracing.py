@@ -6,6 +6,7 @@ import importlib
 import sys
 from typing import Any
 
+from .._producer.tracing import SYSTEM
 from .link import Json, Outcome
 
 
@@ -25,9 +26,9 @@ class AttemptSpan:
             f"run {task['queue']}",
             context=submit if is_child else root,
             kind=api.SpanKind.CONSUMER,
-            links=[api.Link(submit_span)] if submit_span.is_valid and not is_child else [],
+            links=[api.Link(submit_span)] if submit_span.is_valid else [],
             attributes={
-                "messaging.system": "reeve",
+                **SYSTEM,
                 "messaging.operation.name": "run",
                 "messaging.operation.type": "process",
                 "messaging.destination.name": task["queue"],

@@ -1,6 +1,6 @@
 import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk/in-handler';
 import { ReeveError, unwrapResult } from '@reeve/sdk/in-handler';
-import { estimateJsonSize, type TaskStatus } from '@reeve/tasks';
+import { estimateJsonSize, parseTraceHeaders, type TaskStatus } from '@reeve/tasks';
 import { awaitCancellationNotice } from '../handler/cancellation-notice.ts';
 import { toCallError } from './call-errors.ts';
 import type { Call, CallAnswer, ExchangeAnswer, ExchangeHost, ExchangeReport, SubmitCall } from './exchange.ts';
@@ -152,7 +152,8 @@ export class ChildCalls implements ExchangeHost {
     return call.do === 'result' ? unwrapResult(taskId, status) : status;
   }
 
-  async #submit({ task, childKey, nth, trace }: SubmitCall): Promise<unknown> {
+  async #submit({ task, childKey, nth, trace: headers }: SubmitCall): Promise<unknown> {
+    const trace = parseTraceHeaders(headers?.traceparent, headers?.tracestate);
     const byPosition = nth === undefined ? undefined : { nth };
     const mark = childKey === undefined ? byPosition : { key: childKey };
     if (mark === undefined && task.id === undefined) throw refuse('A child requires "childKey", "nth" or an id.');

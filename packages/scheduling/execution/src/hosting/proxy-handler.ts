@@ -1,6 +1,7 @@
 import { type Deferred, deferred, unreachable } from '@reeve/base';
 import type { DurableHandlerContext, StepContext, UndoContext } from '@reeve/sdk/handlers';
 import type { TaskHandle } from '@reeve/sdk/in-handler';
+import { parseTraceHeaders } from '@reeve/tasks';
 import { type MisuseError, misuse } from '../durable/misuse-error.ts';
 import type { StepTimeout } from '../durable/step-execution.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
@@ -160,7 +161,7 @@ export class ProxyHandler {
   #submit(context: DurableHandlerContext, call: SubmitCall & { readonly id: number }): Promise<unknown> {
     const { id, task, childKey, detach = false, repeatable, undo } = call;
     const { handler, payload, ...given } = task;
-    this.trace = call.trace;
+    this.trace = parseTraceHeaders(call.trace?.traceparent, call.trace?.tracestate);
     const options = { ...given, childKey: childKey as string, detach, repeatable, ...(undo && this.#toUndo(id)) };
     return context.submit(handler as string, payload, options);
   }

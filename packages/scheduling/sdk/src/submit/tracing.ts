@@ -1,5 +1,5 @@
 import { codeOf, messageOf, toMissingPeer } from '@reeve/base';
-import { SPEC_DEFAULTS, TRACE_CHARACTERS_MAX, type TraceContext } from '@reeve/tasks/task';
+import { parseTraceHeaders, SPEC_DEFAULTS, type TraceContext } from '@reeve/tasks/task';
 
 type Api = typeof import('@opentelemetry/api');
 type Span = ReturnType<ReturnType<Api['trace']['getTracer']>['startSpan']>;
@@ -7,7 +7,8 @@ type Span = ReturnType<ReturnType<Api['trace']['getTracer']>['startSpan']>;
 /** The global in which an application's OpenTelemetry API registers its SDK. */
 const REGISTRY = Symbol.for('opentelemetry.js.api.1');
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
-const SYSTEM = { 'messaging.system': 'reeve' };
+/** Version 1.45 of the conventions has renamed the attribute, and backends still look for the earlier name. */
+const SYSTEM = { 'messaging.system.name': 'reeve', 'messaging.system': 'reeve' };
 
 /** Loads the OpenTelemetry API, but only if the application has registered an SDK. */
 export function tracing(): Promise<Api> | undefined {
@@ -53,11 +54,11 @@ async function submitInSpan<T extends { readonly taskId: string }>(
   const name = queue === undefined ? 'submit' : `submit ${queue}`;
   const span = api.trace.getTracer('reeve').startSpan(name, { kind: api.SpanKind.PRODUCER, attributes });
   try {
-    const tasks = await send(toTraceContext(api, span));
+    const tasks = await send(toTraceContext(span));
     if (tasks.length === 1) span.setAttribute('messaging.message.id', tasks[0]?.taskId ?? '');
     return tasks;
   } catch (error) {
-    markFailed(api, span, { code: codeOf(error) ?? 'unknown', message: messageOf(error) });
+    markFailed(api, span, { code: codeOf(error) ?? '_OTHER', message: messageOf(error) });
     throw error;
   } finally {
     span.end();
@@ -80,7 +81,7 @@ export interface AttemptSpan {
   readonly end: (error: { readonly code: string; readonly message: string } | undefined) => void;
 }
 
-/** Starts the span of an attempt, as a link to or a child of the submit span. */
+/** Starts the span of an attempt, which links to the submit span and may also be its child. */
 export function startAttempt(api: Api, about: TracedAttempt): AttemptSpan {
   const attributes = {
     ...SYSTEM,
@@ -95,7 +96,7 @@ export function startAttempt(api: Api, about: TracedAttempt): AttemptSpan {
   };
   const submit = parseTraceContext(api, about.trace);
   const isChild = submit !== undefined && about.trace?.as === 'child';
-  const links = submit === undefined || isChild ? [] : [{ context: submit }];
+  const links = submit === undefined ? [] : [{ context: submit }];
   const parent = isChild ? api.trace.setSpanContext(api.ROOT_CONTEXT, submit) : api.ROOT_CONTEXT;
   const options = { kind: api.SpanKind.CONSUMER, attributes, links };
   const span = api.trace.getTracer('reeve').startSpan(`run ${about.queue}`, options, parent);
@@ -117,14 +118,10 @@ function markFailed(
   span.setStatus({ code: api.SpanStatusCode.ERROR, message });
 }
 
-function toTraceContext(api: Api, span: Span): TraceContext | undefined {
-  const context = span.spanContext();
-  if (!api.isSpanContextValid(context)) return undefined;
-  const { traceId, spanId, traceFlags, traceState } = context;
-  const traceparent = `00-${traceId}-${spanId}-${traceFlags.toString(16).padStart(2, '0')}`;
-  const tracestate = traceState?.serialize() ?? '';
-  const isKept = tracestate !== '' && traceparent.length + tracestate.length <= TRACE_CHARACTERS_MAX;
-  return { traceparent, ...(isKept && { tracestate }) };
+function toTraceContext(span: Span): TraceContext | undefined {
+  const { traceId, spanId, traceFlags, traceState } = span.spanContext();
+  const flags = traceFlags.toString(16).padStart(2, '0');
+  return parseTraceHeaders(`00-${traceId}-${spanId}-${flags}`.toLowerCase(), traceState?.serialize());
 }
 
 /** Parses a task's stored trace context. Returns undefined if it is missing or invalid. */

@@ -52,9 +52,6 @@ export interface TraceContext {
   readonly as?: 'child';
 }
 
-/** Maximum combined length of `traceparent` and `tracestate`. */
-export const TRACE_CHARACTERS_MAX = 512;
-
 /** The schedule tick that a task runs for. */
 export interface ScheduleTick {
   readonly name: string;

@@ -21,6 +21,7 @@ export * from './journal-records.ts';
 export type { TaskId } from './task-id.ts';
 export * from './task-spec.ts';
 export * from './task-status.ts';
+export { parseTraceHeaders } from './trace-headers.ts';
 
 /** The stored record types, by name. */
 export interface Records {

@@ -248,7 +248,8 @@ class History {
       return { status: 200, contentType: this.#metrics.registry.contentType, body: await this.#readMetrics() };
     }
     if (path !== '/healthz') return this.#api.answer(request, path);
-    const problem = await this.#findProblem();
+    const isLiveness = new URLSearchParams(request.url?.split('?')[1]).get('check') === 'live';
+    const problem = isLiveness ? undefined : await this.#findProblem();
     return { status: problem === undefined ? 200 : 503, contentType: 'text/plain', body: `${problem ?? 'ok'}\n` };
   }
 

@@ -101,7 +101,7 @@ test('a query during start-up fails as unavailable, not as unauthorized', async 
 });
 
 test('/healthz fails until the process has verified its store and is registered', async () => {
-  const probe = async (at: number) => (await fetch(`http://127.0.0.1:${at}/healthz`)).status;
+  const probe = async (at: number, query = '') => (await fetch(`http://127.0.0.1:${at}/healthz${query}`)).status;
   const queryPort = await freePort();
   const statuses: number[] = [];
   const { reconcile } = Registrar.prototype;
@@ -115,8 +115,9 @@ test('/healthz fails until the process has verified its store and is registered'
   statuses.push(await probe(queryPort));
   // As with a store that does not answer.
   jest.spyOn(StoreMonitor.prototype, 'check').mockResolvedValue();
-  statuses.push(await probe((await start()).history.port));
-  expect(statuses).toEqual([503, 200, 503]);
+  const { port } = (await start()).history;
+  statuses.push(await probe(port), await probe(port, '?check=live'));
+  expect(statuses).toEqual([503, 200, 503, 200]);
 });
 
 /** Runs `work` whenever the archiver has read a run, and before it stores the run. */

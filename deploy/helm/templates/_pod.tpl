@@ -91,18 +91,13 @@ spec:
         httpGet: { path: /healthz, port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
         periodSeconds: 5
         timeoutSeconds: 5
-      {{- /* Clients reconnect on their own, so liveness outlasts a restart of the coordinators. A lost quorum restarts no coordinator. */}}
       startupProbe:
         tcpSocket: { port: {{ . }} }
         periodSeconds: 2
         failureThreshold: 300
       livenessProbe:
-        {{- /* A restart does not fix an outage of the history database. */}}
-        {{- if and $.role (ne $.component "history") }}
-        httpGet: { path: /healthz, port: {{ . }} }
-        {{- else }}
-        httpGet: { path: /metrics, port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
-        {{- end }}
+        {{- /* A restart fixes no outage of the coordinators or the database, and would interrupt a slow onStart. */}}
+        httpGet: { path: "/healthz?check=live", port: {{ . }}, scheme: {{ $.scheme | default "HTTP" }} }
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: 30

@@ -14,4 +14,13 @@ spec:
   podTargetLabels: [app.kubernetes.io/instance]
   podMetricsEndpoints:
     - { port: metrics, interval: 15s }
+    {{- if and .Values.history.enabled .Values.history.tlsSecretName }}
+    - port: https
+      interval: 15s
+      scheme: https
+      tlsConfig:
+        serverName: {{ include "reeve.serviceHost" (dict "root" . "component" "history") }}
+        ca:
+          secret: { name: {{ .Values.tls.secretName | quote }}, key: ca.crt }
+    {{- end }}
 {{- end }}

@@ -465,6 +465,8 @@ test('a console serves stale data during a coordinator outage and catches up aft
   expect(problems).toMatchObject([{ code: 'no_coordinator' }, ...failures]);
   expect({ tasks, list: await cutOff.ask('/tasks') }).toEqual({ tasks: before.tasks, list });
   expect((await cutOff.send('/healthz')).status).toBe(503);
+  // The kubelet sends the pod's address as the host.
+  expect((await cutOff.send('/healthz?check=live', { headers: { host: '10.1.2.3:7338' } })).status).toBe(200);
 
   // The outage outlasts the session, so the watch is lost and misses this task.
   const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 3, b: 3 } });

@@ -128,6 +128,7 @@ describe('masters and workers', () => {
     await eventually(async () => (await both()).join() === `${away},${away}`, {
       what: 'both report the disconnection',
     });
+    for (const { url } of [master, worker]) expect((await fetch(`${url}/healthz?check=live`)).status).toBe(200);
     await engine.start();
     await eventually(async () => (await both()).join() === '200 ok,200 ok', { what: 'both are healthy again' });
   }, 60_000);

@@ -98,6 +98,19 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     );
   });
 
+  test('scrapes history over TLS, under the name in its certificate', () => {
+    const manifests = render({ ...ON_POSTGRES, prometheus: { podMonitor: { enabled: true } } });
+    const [{ args = [], ports = [] } = {}] =
+      find(manifests, 'Deployment', 'reeve-history')?.spec?.template?.spec.containers ?? [];
+    const tlsConfig = {
+      serverName: args[args.indexOf('--advertise') + 1],
+      ca: { secret: { name: 'tls', key: 'ca.crt' } },
+    };
+    expect(find(manifests, 'PodMonitor', 'reeve-metrics')?.spec).toMatchObject({
+      podMetricsEndpoints: [{ port: 'metrics' }, { port: ports[0]?.name, scheme: 'https', tlsConfig }],
+    });
+  });
+
   test('lets a node drain evict every unhealthy pod but a coordinator', () => {
     const budgets = render(ON_POSTGRES).filter(({ kind }) => kind === 'PodDisruptionBudget');
     const strict = budgets.filter(
@@ -317,11 +330,13 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
       expect(JSON.parse(`${line}`)).toMatchObject({ status: { result: 'hello Ada from user 1000' } });
     });
 
-    test('makes a coordinator without a quorum unready but alive, and recovers from its volumes', async () => {
+    test('makes pods without a quorum unready but alive, and recovers from its volumes', async () => {
       for (const ordinal of [1, 2]) expect(await pods.stopContainer(`reeve-coordinator-${ordinal}`)).toBe(0);
-      const isUnready = async () => (await pods.probe('reeve-coordinator-0', 'readinessProbe')) === 503;
-      await eventually(isUnready, { what: 'the last coordinator is unready', deadlineMs: 60_000 });
-      expect(await pods.probe('reeve-coordinator-0', 'livenessProbe')).toBe(200);
+      for (const name of ['reeve-coordinator-0', 'reeve-master-0', 'reeve-worker-mail-0', 'reeve-console-0']) {
+        const isUnready = async () => (await pods.probe(name, 'readinessProbe')) === 503;
+        await eventually(isUnready, { what: `${name} is unready`, deadlineMs: 60_000 });
+        expect([name, await pods.probe(name, 'livenessProbe')]).toEqual([name, 200]);
+      }
       for (const ordinal of [1, 2]) await pods.startContainer(`reeve-coordinator-${ordinal}`);
       for (const ordinal of [0, 1, 2]) await pods.waitUntilReady(`reeve-coordinator-${ordinal}`);
       expect(await submit('greet')).toMatchObject({ code: 0 });

@@ -44,15 +44,16 @@ export async function serveMetrics<M extends ProcessMetrics>(
     },
   };
   if (place === undefined) return { metrics, port: undefined, probe, stop: async () => {} };
-  const { plain, serveHttp } = await import('@reeve/admin');
+  const { answerHealth, plain, serveHttp } = await import('@reeve/admin');
   const settings = { host: '--metrics-host', port: '--metrics-port' };
   const service = await serveHttp(
     { ...place, idleMs: IDLE_MS, settings },
-    async ({ path }) => {
+    async (request) => {
+      const { path } = request;
       if (path === '/metrics') return { status: 200, contentType: registry.contentType, body: await probe.metrics() };
       if (path !== '/healthz') return plain(404, 'Not found. Available paths: /metrics, /healthz\n');
       const health = metrics.health();
-      return health.status === 'ok' ? plain(200, 'ok\n') : plain(503, `${health.reason}\n`);
+      return answerHealth(request, health.status === 'ok' ? undefined : health.reason);
     },
     logger,
   );

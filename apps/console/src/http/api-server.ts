@@ -84,7 +84,7 @@ export function createServer(options: ServerOptions): FastifyInstance {
     drain.track(reply.raw);
     limitRequestTime(request.raw);
     reply.header('cache-control', 'no-store').header('x-content-type-options', 'nosniff');
-    if (request.url !== '/healthz' && !isBrowserRequest(request)) options.guard.checkHost(request);
+    if (request.routeOptions.url !== '/healthz' && !isBrowserRequest(request)) options.guard.checkHost(request);
   });
   withAllowedMethods(app, () => addRoutes(app, options, drain));
   return app;
@@ -98,8 +98,8 @@ function addRoutes(app: FastifyInstance, options: ServerOptions, drain: RequestD
     addRoute(app, route, { ...options, working, waiting, drain });
   }
   addBrowserRoutes(app, { state, guard: options.guard, budget: limits.browsers, drain });
-  app.get('/healthz', async (_request, reply) => {
-    const isUp = await isConnected(state);
+  app.get<{ Querystring: { check?: string } }>('/healthz', async ({ query }, reply) => {
+    const isUp = query.check === 'live' || (await isConnected(state));
     return reply
       .code(isUp ? 200 : 503)
       .type('text/plain')

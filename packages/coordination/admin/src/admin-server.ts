@@ -1,7 +1,7 @@
 import type { Logger } from '@reeve/base';
 import { type AdminConfig, type CoordinatorConfig, type CoordinatorReport, STATISTICS_ONLY } from '@reeve/server';
 import { commands, isPrivate, runCommand } from './commands.ts';
-import { answerHealth, HEALTH_PATH } from './health.ts';
+import { answerHealth, findHealthProblem, HEALTH_PATH } from './health.ts';
 import type { HttpAddress } from './http-error.ts';
 import { type HttpAnswer, type HttpRequest, type HttpService, plain, serveHttp } from './http-service.ts';
 import { jsonText } from './json-text.ts';
@@ -32,7 +32,7 @@ async function answer(
 ): Promise<HttpAnswer> {
   const { commandUrl: root, allowAnonymous } = config;
   const { path, parameters } = request;
-  if (path === HEALTH_PATH) return answerHealth(report());
+  if (path === HEALTH_PATH) return answerHealth(request, findHealthProblem(report()));
   if (path === root || path === `${root}/`)
     return { status: 200, contentType: 'text/html; charset=utf-8', body: list(root) };
   if (!path.startsWith(`${root}/`)) return plain(404, `Not found. Admin commands are at ${root}\n`);

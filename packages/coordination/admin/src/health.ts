@@ -1,5 +1,5 @@
 import type { CoordinatorReport } from '@reeve/server';
-import { type HttpAnswer, plain } from './http-service.ts';
+import { type HttpAnswer, type HttpRequest, plain } from './http-service.ts';
 
 export const HEALTH_PATH = '/healthz';
 
@@ -11,7 +11,7 @@ export function findHealthProblem(report: HealthReport): string | undefined {
   return `not serving: ${report.obstacle?.message ?? 'this coordinator is not part of a quorum'}`;
 }
 
-export function answerHealth(report: HealthReport): HttpAnswer {
-  const problem = findHealthProblem(report);
-  return plain(problem === undefined ? 200 : 503, `${problem ?? 'ok'}\n`);
+/** With `check=live`, any answer is a success, because a restart would not fix the problem. */
+export function answerHealth({ parameters }: HttpRequest, problem: string | undefined): HttpAnswer {
+  return problem === undefined || parameters.get('check') === 'live' ? plain(200, 'ok\n') : plain(503, `${problem}\n`);
 }

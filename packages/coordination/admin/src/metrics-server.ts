@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { CoordinatorReport, MetricsConfig } from '@reeve/server';
-import { answerHealth, HEALTH_PATH } from './health.ts';
+import { answerHealth, findHealthProblem, HEALTH_PATH } from './health.ts';
 import { type HttpService, plain, serveHttp } from './http-service.ts';
 import type { Metrics } from './metrics.ts';
 
@@ -24,7 +24,7 @@ export async function serveMetrics(
   return serveHttp(
     { host, port, idleMs: IDLE_MS, settings },
     async (request) => {
-      if (request.path === HEALTH_PATH) return answerHealth(report());
+      if (request.path === HEALTH_PATH) return answerHealth(request, findHealthProblem(report()));
       if (request.path !== PATH) return plain(404, `Not found. Available paths: ${PATH}, ${HEALTH_PATH}\n`);
       return { status: 200, contentType: metrics.contentType, body: await metrics.text() };
     },

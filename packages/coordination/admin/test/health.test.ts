@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { answerHealth } from '../src/health.ts';
+import { answerHealth, findHealthProblem } from '../src/health.ts';
 import { served } from './served.ts';
 
 test('/healthz responds on the admin port and the metrics port', async () => {
@@ -10,6 +10,10 @@ test('/healthz responds on the admin port and the metrics port', async () => {
   }
 });
 
-test('answerHealth() returns 503 without a quorum', () => {
-  expect(answerHealth({ isServing: false }).status).toBe(503);
+test.each([
+  [{}, 503],
+  [{ check: 'live' }, 200],
+])('answerHealth() with %j returns %i without a quorum', (query, status) => {
+  const request = { path: '/healthz', parameters: new Map(Object.entries(query)) };
+  expect(answerHealth(request, findHealthProblem({ isServing: false })).status).toBe(status);
 });

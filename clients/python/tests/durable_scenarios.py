@@ -83,7 +83,7 @@ async def double(number: int) -> int:
 
 @durable_handler
 async def typed(path: str, context: DurableContext) -> list[str]:
-    quote = await context.step("quote", lambda: price(path))
+    quote = await context.step("quote", lambda: price(path), returns=Quote)
     pair = await context.step("pair", lambda: (1, "a"), returns=tuple[int, str])
     await context.step("see", lambda: note(path, f"{quote.amount!r} {quote.until.year} {pair}"))
     try:
@@ -130,7 +130,9 @@ async def retries(path: str, context: DurableContext) -> list[object]:
 
 @durable_handler(retries=1, backoff="1ms")
 async def undoes(path: str, context: DurableContext) -> None:
-    await context.step("quote", lambda: price(path), undo=lambda quote: note(path, f"void {quote and quote.amount!r}"))
+    await context.step(
+        "quote", lambda: price(path), returns=Quote, undo=lambda quote: note(path, f"void {quote and quote.amount!r}")
+    )
     child = await context.submit(double, 4, child_key="child", undo=lambda number: note(path, f"halve {number}"))
     await child.result()
     await context.step("seat", lambda: note(path, "seat"), undo=lambda: note(path, "release"))

@@ -99,20 +99,11 @@ class Shop:
         return Decimal(count)
 
 
-def test_find_result_type_follows_a_lambda_only_to_its_outermost_call() -> None:
+def test_find_result_type_reads_only_annotations() -> None:
     shop = Shop()
-    assert find_result_type(lambda: shop.total(1)) is Decimal
+    assert find_result_type(shop.total) is Decimal
     assert find_result_type(functools.partial(shop.total, 1)) is Decimal
-    assert find_result_type(lambda: Shop().total(1)) is Any
-    assert find_result_type(lambda: [shop.total(1)]) is Any
-    assert find_result_type(lambda: shop.total(len(str(shop)) if shop else 2)) is Decimal
-    assert find_result_type(lambda: shop.total(count=sum([one for one in (1, 2) if shop]))) is Decimal
-    assert find_result_type(lambda: Decimal(*(1,))) is Decimal
-    assert find_result_type(lambda: Decimal(1) or str(1)) is Any
-    assert find_result_type(lambda: Decimal(1) + Decimal(2)) is Any
-    assert find_result_type(lambda: Decimal(1).sqrt()) is Any
-    assert find_result_type(lambda: Decimal(1) if shop else str(1)) is Any
-    assert find_result_type(lambda: Decimal) is Any
+    assert find_result_type(lambda: shop.total(1)) is Any
 
 
 @pytest.mark.parametrize("can_kill", [True, False])

@@ -175,8 +175,8 @@ class _Relay(http.server.BaseHTTPRequestHandler):
         pass
 
 
-ORDER_EVENTS = 12
-"""The record of its payload, the eight calls of `order`, the ends of its two steps, and that of its undo."""
+ORDER_EVENTS = 11
+"""The eight calls of `order`, the ends of its two steps, and that of its undo."""
 
 
 def run_order(reeve: Reeve, queue: str, path: Path, trap: Trap, on_submit: Callable[[Task[None]], object]) -> list[str]:

@@ -32,7 +32,7 @@ def test_signal_row_names_its_task() -> None:
 
 
 def test_invalid_rows_raise() -> None:
-    with pytest.raises(ReeveError, match="2\\^53"):
-        outbox_row("greet", 2**60)
+    with pytest.raises(ReeveError, match="at: "):
+        outbox_row("greet", {"at": object()})
     with pytest.raises(ReeveError, match="Invalid task id"):
         signal_row("order-1", "approve")

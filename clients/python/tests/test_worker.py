@@ -89,12 +89,12 @@ def test_the_context_describes_the_attempt(served: MemoryConsole) -> None:
         "deferrals": 0,
         "tags": {"a": "b"},
         "saved": [1],
-        "submitted_at": "1970-01-01T00:00:00+00:00",
+        "submitted_at": {"$reeve": "Date", "value": "1970-01-01T00:00:00.000Z"},
         "shard": shard,
         "trace": {"traceparent": "00-1"},
         "schedule": {
             "name": "nightly",
-            "at": "1970-01-02T00:00:00+00:00",
+            "at": {"$reeve": "Date", "value": "1970-01-02T00:00:00.000Z"},
             "previous_at": None,
             "missed": 2,
             "reason": "tick",
@@ -110,7 +110,7 @@ def test_the_context_describes_the_attempt(served: MemoryConsole) -> None:
         ("header", None, {"retryAfter": "30"}),
         ("exit", None, {}),
         ("type", "result_invalid", {"again": "never"}),
-        ("integer", "result_invalid", {"again": "never"}),
+        ("boolean", "result_invalid", {"again": "never"}),
     ],
 )
 def test_an_exception_decides_about_the_retry(served: MemoryConsole, how: str, code: str | None, retry: Json) -> None:

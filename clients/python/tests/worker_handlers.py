@@ -39,7 +39,8 @@ async def echo(payload: Any) -> Any:
 @handler(retries=2)
 def describe(_: Any, context: Context) -> Any:
     names = "task_id handler queue worker_id attempt retries_left deferrals fence tags submitted_at schedule shard"
-    return {name: getattr(context, name) for name in [*names.split(), "trace", "saved"]}
+    facts = {name: getattr(context, name) for name in [*names.split(), "trace", "saved"]}
+    return facts | {name: getattr(facts[name], "__dict__", None) for name in ("schedule", "shard")}
 
 
 @handler
@@ -54,7 +55,7 @@ def fail(how: str) -> int:
         sys.exit(3)
     if how == "cause":
         raise KeyError("card") from OSError("refused")
-    wrong: Any = {"type": "five", "integer": 2**60}
+    wrong: Any = {"type": "five", "boolean": True}
     return wrong[how]
 
 

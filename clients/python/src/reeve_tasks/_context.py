@@ -17,6 +17,7 @@ from ._calls.wire import to_submit
 from ._definitions import Handler
 from ._errors import ReeveError, invalid_argument
 from ._options import TaskOptions
+from ._values.codec import UNKNOWN_TYPE, decode
 from ._worker.link import StopReason
 from ._worker.outcome import VALUE_BYTES_MAX, serialize
 from ._worker.run import Run
@@ -75,8 +76,8 @@ class StreamWriter:
         self._run, self._name = run, str(name)[:STREAM_NAME_LENGTH_MAX]
 
     def write(self, chunk: object) -> Stored:
-        """Appends up to 64 KiB of JSON. It waits only while many chunks are not stored yet."""
-        text = serialize(chunk, what="chunk", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX)
+        """Appends up to 64 KiB. It waits only while many chunks are not stored yet."""
+        text = serialize_live(chunk, "chunk")
         return Stored(self._run, self._run.write(self._name, text))
 
 
@@ -170,10 +171,10 @@ class Context(TaskContext):
 
     _children: ChildCalls | None = None
 
-    @property
+    @functools.cached_property
     def saved(self) -> Any:
-        """The last checkpoint of an earlier attempt, as plain JSON, or None."""
-        return self._run.task.get("saved")
+        """The last checkpoint of an earlier attempt, or None."""
+        return decode(self._run.task.get("saved"))
 
     @functools.cached_property
     def stopped(self) -> threading.Event:
@@ -197,14 +198,14 @@ class Context(TaskContext):
         self._run.log(" ".join(map(str, values)))
 
     def save(self, state: object) -> Stored:
-        """Saves up to 32 MiB of JSON for the next attempt, and waits until that is durable.
+        """Saves up to 32 MiB for the next attempt, and waits until that is durable. It has no type, so pass no class.
 
         Raises `aborted` once the handler has to stop, because an interrupted call may have returned partial output, and
         `attempt_over` if this attempt no longer owns the task.
         """
         if not self._run.is_closed:
             self.raise_if_stopped()
-        text = serialize(state, what="state", code="state_invalid", bytes_max=VALUE_BYTES_MAX)
+        text = serialize(state, what="state", code="state_invalid", bytes_max=VALUE_BYTES_MAX, annotation=Any)
         return Stored(self._run, self._run.save(text))
 
     def stream(self, name: str) -> StreamWriter:
@@ -212,8 +213,8 @@ class Context(TaskContext):
         return StreamWriter(self._run, name)
 
     def publish(self, state: object) -> None:
-        """Replaces the task's published state with up to 64 KiB of JSON. Cheap enough to call often."""
-        self._run.link.publish(serialize(state, what="state", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX))
+        """Replaces the task's published state with up to 64 KiB. Cheap enough to call often."""
+        self._run.link.publish(serialize_live(state, "state"))
 
     @overload
     def submit(
@@ -262,6 +263,11 @@ class Context(TaskContext):
         with _children_lock:
             self._children = self._children or ChildCalls(self._run)
             return self._children
+
+
+def serialize_live(value: object, what: str) -> bytes:
+    """Returns the JSON text of a chunk or of the published state."""
+    return serialize(value, what=what, code="stream_invalid", bytes_max=CHUNK_BYTES_MAX, annotation=UNKNOWN_TYPE)
 
 
 def _to_datetime(epoch_ms: float) -> datetime:

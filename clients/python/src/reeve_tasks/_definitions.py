@@ -8,11 +8,11 @@ import types
 from collections.abc import Callable, Coroutine, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
-from ._codec import decode, encode
 from ._errors import ReeveError, invalid_argument, quote
 from ._json import InvalidValueError
 from ._options import HANDLER_OPTIONS, TASK_OPTIONS, HandlerOptions, merge_defaults, to_wire_options
 from ._signature import list_parameters, read_signature, resolve_annotation
+from ._values.codec import UNKNOWN_TYPE, decode, encode
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -158,7 +158,7 @@ def to_task_fields(
 ) -> dict[str, Any]:
     """Returns a task as the HTTP API takes it, with the defaults of its handler. Raises `invalid_task`."""
     wire = to_wire_options(options, known)
-    name, annotation = to_handler_name(target), Any
+    name, annotation = to_handler_name(target), UNKNOWN_TYPE
     if isinstance(target, Handler):
         wire, annotation = merge_defaults(target.defaults, wire), target.payload_type
     try:

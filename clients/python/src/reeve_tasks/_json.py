@@ -1,4 +1,4 @@
-"""Converts Python values to plain JSON values and JSON text."""
+"""Plain JSON, as the HTTP API takes its options. The values of applications go through `_values.codec`."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(","
 
 
 class InvalidValueError(ValueError):
-    """A value cannot be stored as JSON, or does not match its annotation."""
+    """A value cannot be stored, would arrive changed, or does not match its annotation."""
 
     def __init__(self, problem: str, steps: Iterable[str | int] = ()) -> None:
         super().__init__(problem)
@@ -47,11 +47,16 @@ def dumps(value: object) -> bytes:
 
 
 def to_json(value: object) -> Any:
-    """Returns a copy that consists of dicts, lists, strings, numbers, booleans and None."""
+    """Returns a copy without tags. Release 1 has stored all values in this form."""
     try:
         return _convert(value)
     except RecursionError:
         raise InvalidValueError("it contains itself, or is nested too deeply") from None
+
+
+def class_of(value: object) -> type[Any]:
+    """`type()` of JSON data is unknown to a strict type checker."""
+    return type(value)
 
 
 def is_model(cls: object) -> bool:
@@ -60,20 +65,20 @@ def is_model(cls: object) -> bool:
     return pydantic is not None and hasattr(cls, "model_dump") and issubclass(cast(type, cls), pydantic.BaseModel)
 
 
-def check_integer(value: int) -> int:
+def _check_integer(value: int) -> int:
     if -INTEGER_MAX <= value <= INTEGER_MAX:
         return value
     raise InvalidValueError(f"the integer {quote(value)} is beyond 2^53 - 1 and would be rounded; use a string")
 
 
 def _convert(value: Any) -> Any:
-    cls = cast("type[Any]", type(value))
+    cls = class_of(value)
     if cls is str or cls is bool or value is None:
         return value
     if isinstance(value, enum.Enum):
         return _convert(value.value)
     if isinstance(value, int):
-        return check_integer(int(value))
+        return _check_integer(int(value))
     if isinstance(value, float):
         return _check_float(float(value))
     if isinstance(value, Mapping):
@@ -81,7 +86,6 @@ def _convert(value: Any) -> Any:
     if isinstance(value, list | tuple):
         return _convert_items(cast("Iterable[object]", value))
     if is_model(cls):
-        _check_model(value.model_dump(by_alias=True, warnings=False))
         return _convert(_dump_model(value))
     if dataclasses.is_dataclass(cls):
         return _convert_fields((field.name, getattr(value, field.name)) for field in dataclasses.fields(cls))
@@ -102,8 +106,7 @@ def _convert_other(value: object) -> Any:
     if isinstance(value, set | frozenset):
         # The order of a set differs between processes, and a repeated submit must have the same payload.
         return sorted(_convert_items(cast("Iterable[object]", value)), key=dumps)
-    advice = "encode it as Base64" if isinstance(value, bytes | bytearray) else "use a dataclass, a dict or a list"
-    raise InvalidValueError(f"JSON cannot carry a value of type {type(value).__name__}; {advice}")
+    raise InvalidValueError(f"JSON cannot carry a value of type {type(value).__name__}")
 
 
 def _check_float(value: float) -> float:
@@ -149,19 +152,3 @@ def _dump_model(model: Any) -> Any:
         return model.model_dump(mode="json", by_alias=True, round_trip=True)
     except ValueError as error:
         raise InvalidValueError(str(error)) from error
-
-
-def _check_model(value: object) -> None:
-    """Refuses what Pydantic would replace silently: NaN with null, and a secret with asterisks."""
-    if isinstance(value, float):
-        _check_float(value)
-    elif hasattr(value, "get_secret_value"):
-        raise InvalidValueError("a secret would be stored as asterisks; pass a reference to it")
-    elif isinstance(value, dict | list | tuple):
-        members = cast(Any, value)
-        for step, member in members.items() if isinstance(value, dict) else enumerate(members):
-            try:
-                _check_model(member)
-            except InvalidValueError as error:
-                error.steps.insert(0, step)
-                raise

@@ -4,21 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import copy
 import json
 from typing import Any
 
-from .._codec import decode
 from .._definitions import Handler
-from .._json import InvalidValueError
 from .._worker.link import Json
-from .._worker.outcome import MESSAGE_LENGTH_MAX, VALUE_BYTES_MAX, serialize
+from .._worker.outcome import VALUE_BYTES_MAX, serialize
 from .._worker.run import Run
 from .._worker.task_log import current_log, log
 from .calls import Calls
 from .context import DurableContext, Restart
 from .ends import Suspended, describe_handler_error
-from .payload import find_changes, restore
+from .payload import read_payload
 from .session import Session
 
 UNWIND_SECONDS = 2.0
@@ -49,27 +46,12 @@ async def _call_handler(run: Run, session: Session, handler: Handler[Any, Any]) 
     calls = Calls(session)
     context = DurableContext(run, calls, handler)
     try:
-        payload = _read_payload(session, await session.start(), run.task.get("payload"), handler.payload_type)
+        payload = read_payload(session, await session.start(), run.task.get("payload"), handler.payload_type)
         result = await handler(payload, context)
         session.finish(_describe_return(result, calls, context, handler))
     except BaseException as error:  # Includes cancellation and sys.exit().
         if not (session.is_over and isinstance(error, Suspended)):
             session.finish({"do": "end", "end": describe_handler_error(error, session.errors)})
-
-
-def _read_payload(session: Session, start: Json, data: object, annotation: object) -> object:
-    """Only a task that has not begun can fail because of its payload."""
-    try:
-        if "payload" in start:
-            return restore(data, start["payload"].get("changes"), annotation)
-        payload = decode(copy.deepcopy(data), annotation)
-    except InvalidValueError as error:
-        if start["hasBegun"]:
-            session.hand_back("the payload", error)
-        session.fail("payload_invalid", f"Invalid payload: {error}."[:MESSAGE_LENGTH_MAX])
-    if annotation not in (Any, None, type(None)):
-        session.add({"do": "payload", "changes": find_changes(data, payload)})
-    return payload
 
 
 def _describe_return(result: object, calls: Calls, context: DurableContext, handler: Handler[Any, Any]) -> Json:

@@ -8,7 +8,6 @@ from collections.abc import Awaitable, Callable, Generator, Sequence
 from typing import Any, Generic, TypeAlias, TypeVar
 
 from .._calls.wire import ChildHandle, to_cancel
-from .._codec import decode
 from .._errors import quote
 from .._json import InvalidValueError
 from .._worker.link import Json
@@ -149,11 +148,11 @@ class Calls:
 
     def decode(self, work: Work, value: object) -> Any:
         """An error that the handler could catch would send a replay down another path than the task has taken."""
-        is_step = work.function is not None
         try:
-            return None if is_step and value is None else decode(value, work.result_type)
+            return work.decode(value)
         except InvalidValueError as error:
-            self.session.hand_back(f"the result of {'step' if is_step else 'child'} {quote(work.name)}", error)
+            kind = "child" if work.function is None else "step"
+            self.session.hand_back(f"the result of {kind} {quote(work.name)}", error)
 
     async def _make(self, subject: str, add: Callable[[], tuple[list[int], object]], *, blocks: bool) -> Any:
         session = self.session

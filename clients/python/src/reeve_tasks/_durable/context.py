@@ -11,16 +11,16 @@ from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
 
 from .._calls.wire import to_submit
-from .._codec import decode, encode, find_decoder
-from .._context import CHUNK_BYTES_MAX, STREAM_NAME_LENGTH_MAX, TaskContext
+from .._context import STREAM_NAME_LENGTH_MAX, TaskContext, serialize_live
 from .._definitions import Handler
 from .._durations import Duration, to_ms
 from .._eager import eager
 from .._errors import ReeveError, quote, suggest
 from .._json import InvalidValueError, to_json
 from .._options import TaskOptions, to_camel_case, to_time, without_none
+from .._values.codec import decode, encode
+from .._values.decoders import find_decoder
 from .._worker.link import Json
-from .._worker.outcome import serialize
 from .._worker.run import Run
 from .calls import Call, Calls, DurableChild
 from .results import find_result_type
@@ -77,8 +77,8 @@ class StepStream:
         self._opener = current_try.get()
 
     def write(self, chunk: object) -> Awaitable[None]:
-        """Appends up to 64 KiB of JSON. It never waits, so awaiting it is optional."""
-        text = serialize(chunk, what="chunk", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX)
+        """Appends up to 64 KiB. It never waits, so awaiting it is optional."""
+        text = serialize_live(chunk, "chunk")
         step = current_try.get() or self._opener
         if step is None:
             advice = "Every replay would write it again. Move the write into context.step()."
@@ -138,8 +138,8 @@ class DurableContext(TaskContext):
     def step(self, name: str, function: Any, *, returns: object = None, undo: Any = None, **options: Any) -> Call[Any]:
         """Runs a function and records its result. A replay returns that result without running the function.
 
-        The result is restored as `returns`, which defaults to the annotation of the function, or of the one that a
-        lambda calls. Without a type it must be plain JSON. Raises `StepFailedError` after the last retry.
+        The result is restored as `returns`, which defaults to the annotation of the function. A lambda has none, so
+        give it `returns` if its result has a class of your own. Raises `StepFailedError` after the last retry.
         If the step or the task fails, or the task is cancelled, `undo` gets the result, or None if there is none.
         """
         subject = f"step({quote(name)})"
@@ -368,8 +368,8 @@ class DurableContext(TaskContext):
         return StepStream(self._calls, name)
 
     def publish(self, state: object) -> None:
-        """Replaces the task's published state with up to 64 KiB of JSON."""
-        text = serialize(state, what="state", code="stream_invalid", bytes_max=CHUNK_BYTES_MAX)
+        """Replaces the task's published state with up to 64 KiB."""
+        text = serialize_live(state, "state")
         if (step := current_try.get()) is None:
             self._session.publish({"value": json.loads(text)})
         else:

@@ -13,11 +13,11 @@ from typing import Any
 
 from .._calls.exchange import describe_stopped_try
 from .._calls.log_tail import LOG_LENGTH_MAX
-from .._codec import decode
 from .._errors import ReeveError, quote
 from .._failures import RetryAfter
 from .._json import InvalidValueError
 from .._signature import read_signature
+from .._values.codec import decode, decode_recorded
 from .._worker.django_connections import close_django_connections, own_django_connections
 from .._worker.link import Json
 from .._worker.outcome import find_decisive, find_deferral
@@ -67,6 +67,12 @@ class Work:
     result_type: Any
     function: Callable[..., Any] | None
     undo: Callable[..., Any] | None
+
+    def decode(self, result: object) -> Any:
+        """Raises `InvalidValueError`."""
+        if self.function is None:
+            return decode(result, self.result_type)
+        return None if result is None else decode_recorded(result, self.result_type)
 
 
 class Try:
@@ -134,7 +140,7 @@ class Try:
         arguments: list[object] = [self._step]
         if undo is not None:
             try:
-                arguments.insert(0, None if undo.get("result") is None else decode(undo["result"], work.result_type))
+                arguments.insert(0, None if undo.get("result") is None else work.decode(undo["result"]))
             except InvalidValueError as error:
                 self.misuse = to_unreadable(f"the result of {quote(self.name)} for its undo", error)
                 log.warning("%s", self.misuse["error"]["message"])

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Generic, Literal, TypeAlias, TypeVar
 
-from .._codec import decode
 from .._definitions import decode_result
 from .._errors import ReeveError
 from .._json import InvalidValueError
+from .._values.codec import decode
 
 T = TypeVar("T")
 
@@ -69,16 +69,25 @@ class Finished(Generic[T]):
 TaskEvent: TypeAlias = Chunk[Any] | Reset | Published | Waits | State | Finished[T]
 
 
-def to_event(wire: dict[str, Any], task_id: str, *, chunk_type: object = Any, result_type: object = Any) -> Any:
+def to_event(
+    wire: dict[str, Any],
+    task_id: str,
+    *,
+    chunk_type: object = Any,
+    published_type: object = Any,
+    result_type: object = Any,
+) -> Any:
     """Returns None for a type of event that a newer console has added."""
     event_id = wire["id"]
     match wire["type"]:
         case "chunk":
-            return Chunk(event_id, wire["stream"], _decode_chunk(wire, task_id, chunk_type), wire.get("step"))
+            chunk = _decode(wire, f"A chunk of the stream {wire['stream']!r}", task_id, chunk_type)
+            return Chunk(event_id, wire["stream"], chunk, wire.get("step"))
         case "reset":
             return Reset(event_id, wire.get("stream"), wire.get("step"))
         case "published":
-            return Published(event_id, wire.get("value"))
+            annotation = Any if wire.get("value") is None else published_type
+            return Published(event_id, _decode(wire, "The published state", task_id, annotation))
         case "waits":
             return Waits(event_id, wire["waits"])
         case "state":
@@ -91,9 +100,9 @@ def to_event(wire: dict[str, Any], task_id: str, *, chunk_type: object = Any, re
             return None
 
 
-def _decode_chunk(wire: dict[str, Any], task_id: str, annotation: object) -> Any:
+def _decode(wire: dict[str, Any], what: str, task_id: str, annotation: object) -> Any:
     try:
         return decode(wire.get("value"), annotation)
     except InvalidValueError as error:
-        message = f"A chunk of the stream {wire['stream']!r} does not match its type: {error}."
+        message = f"{what} does not match its type: {error}."
         raise ReeveError("stream_invalid", message, task_id=task_id) from error

@@ -10,7 +10,7 @@ from .._definitions import Handler
 from .._errors import ReeveError
 from .._ids import new_task_id, parse_task_id
 from .._options import TaskOptions, without_none
-from .requests import Signal, check_name, to_value
+from .requests import Signal, check_name, encode_signal, to_value
 from .submit import to_submit
 from .tracing import trace_submit
 
@@ -63,8 +63,11 @@ def signal_row(
     by: str | None = None,
 ) -> OutboxRow:
     """Returns the row that sends a signal once its transaction has committed, also to the task of an earlier row."""
-    signal = {"name": check_name(name, "signal"), "payload": payload, **without_none(id=id, wait=wait, by=by)}
-    fields = {"task": parse_task_id(task_id), "signal": to_value(signal, "signal")}
+    signal = {"name": check_name(name, "signal"), "payload": encode_signal(payload)}
+    fields = {
+        "task": parse_task_id(task_id),
+        "signal": signal | to_value(without_none(id=id, wait=wait, by=by), "signal"),
+    }
     return OutboxRow(new_task_id(), _to_request(fields, "invalid_argument"))
 
 

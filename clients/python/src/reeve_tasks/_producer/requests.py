@@ -11,6 +11,7 @@ from .._definitions import Handler, find_result_type, to_task_fields
 from .._errors import ReeveError, invalid_argument, quote
 from .._json import InvalidValueError, to_json
 from .._options import SingleRunOptions, TaskOptions, to_wire_options, without_none
+from .._values.codec import UNKNOWN_TYPE, encode
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -86,6 +87,13 @@ def check_names(names: Sequence[str], what: str) -> list[str]:
     if isinstance(names, str):
         raise invalid_argument(f"Expected a list of {what} names; got {quote(names)}.", f"Write [{quote(names)}].")
     return [check_name(name, what) for name in names]
+
+
+def encode_signal(payload: object, code: str = "invalid_argument") -> Any:
+    try:
+        return encode(payload, UNKNOWN_TYPE)
+    except InvalidValueError as error:
+        raise ReeveError(code, f"Invalid payload of the signal: {error}.") from error
 
 
 def to_value(value: object, what: str, code: str = "invalid_argument") -> Any:

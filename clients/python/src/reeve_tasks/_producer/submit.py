@@ -11,7 +11,7 @@ from .._http.transport import Request, Transport
 from .._ids import new_task_id
 from .._json import dumps
 from .._options import without_none
-from .requests import Signal, TaskRequest, check_name, to_value
+from .requests import Signal, TaskRequest, check_name, encode_signal
 from .submit_groups import TASK_BYTES_MAX, SubmitGroups
 from .task_calls import TaskCalls
 from .tracing import trace_submit
@@ -120,7 +120,7 @@ def _with_id(fields: Mapping[str, Any]) -> Mapping[str, Any]:
 def _to_signal_fields(signal: object) -> dict[str, Any]:
     if not isinstance(signal, Signal):
         raise invalid_argument(f"Invalid signal {quote(signal)}.", 'Write signal=Signal("approve", payload).')
-    payload = to_value(signal.payload, "payload of the signal", "invalid_task")
+    payload = encode_signal(signal.payload, "invalid_task")
     return {"name": check_name(signal.name, "signal"), "payload": payload, **without_none(id=signal.id, by=signal.by)}
 
 

@@ -49,7 +49,7 @@ class Task(_Handle, Generic[R]):
         return run_blocking(self._calls.describe())
 
     def payload(self) -> Any:
-        """Returns the whole payload as JSON data. `describe()` has only a reference to a large one."""
+        """Returns the whole payload, without its annotation. `describe()` has only a reference to a large one."""
         return run_blocking(self._calls.payload())
 
     def cancel(
@@ -129,15 +129,20 @@ class Task(_Handle, Generic[R]):
         after: str | None = None,
         waits: bool = False,
         state: bool = False,
+        published_type: object = Any,
         timeout: Duration | None = None,
     ) -> Generator[TaskEvent[R], None, None]:
         """Yields the chunks, the published state and at last `Finished`. It resumes after a lost connection."""
-        return self._read_events(timeout, streams=copy.copy(streams), after=after, waits=waits, state=state)
+        return self._read_events(
+            timeout, published_type, streams=copy.copy(streams), after=after, waits=waits, state=state
+        )
 
-    def _read_events(self, timeout: Duration | None, **options: Any) -> Generator[TaskEvent[R], None, None]:
+    def _read_events(
+        self, timeout: Duration | None, published_type: object, **options: Any
+    ) -> Generator[TaskEvent[R], None, None]:
         with closing(self._calls.open_reader(timeout, **options)) as reader:
             while not reader.is_over:
-                yield from run_blocking(self._calls.read_events(reader))
+                yield from run_blocking(self._calls.read_events(reader, published_type))
 
     def stream_response(
         self,
@@ -174,7 +179,7 @@ class AsyncTask(_Handle, Generic[R]):
         return await self._calls.describe()
 
     async def payload(self) -> Any:
-        """Returns the whole payload as JSON data. `describe()` has only a reference to a large one."""
+        """Returns the whole payload, without its annotation. `describe()` has only a reference to a large one."""
         return await self._calls.payload()
 
     async def cancel(
@@ -255,15 +260,20 @@ class AsyncTask(_Handle, Generic[R]):
         after: str | None = None,
         waits: bool = False,
         state: bool = False,
+        published_type: object = Any,
         timeout: Duration | None = None,
     ) -> AsyncGenerator[TaskEvent[R], None]:
         """Yields the chunks, the published state and at last `Finished`. It resumes after a lost connection."""
-        return self._read_events(timeout, streams=copy.copy(streams), after=after, waits=waits, state=state)
+        return self._read_events(
+            timeout, published_type, streams=copy.copy(streams), after=after, waits=waits, state=state
+        )
 
-    async def _read_events(self, timeout: Duration | None, **options: Any) -> AsyncGenerator[TaskEvent[R], None]:
+    async def _read_events(
+        self, timeout: Duration | None, published_type: object, **options: Any
+    ) -> AsyncGenerator[TaskEvent[R], None]:
         with closing(self._calls.open_reader(timeout, **options)) as reader:
             while not reader.is_over:
-                for event in await self._calls.read_events(reader):
+                for event in await self._calls.read_events(reader, published_type):
                     yield event
 
     def stream_response(

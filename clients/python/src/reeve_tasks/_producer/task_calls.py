@@ -14,11 +14,12 @@ from .._errors import ReeveError
 from .._http.deadline import Deadline
 from .._http.transport import Request, Transport
 from .._ids import new_task_id
-from .._json import dumps
+from .._json import InvalidValueError, dumps
 from .._options import without_none
+from .._values.codec import decode
 from .event_reader import EventReader
 from .events import to_event
-from .requests import check_name, check_names, to_value
+from .requests import check_name, check_names, encode_signal, to_value
 from .stream_response import Relay
 
 WAIT_SECONDS = 20.0
@@ -43,7 +44,11 @@ class TaskCalls:
         return await self._transport.call(Request("GET", self._path))
 
     async def payload(self) -> Any:
-        return (await self._transport.call(Request("GET", f"{self._path}/value?of=payload")))["value"]
+        form = (await self._transport.call(Request("GET", f"{self._path}/value?of=payload")))["value"]
+        try:
+            return decode(form)
+        except InvalidValueError as error:
+            raise ReeveError("payload_invalid", f"Cannot read the payload: {error}.", task_id=self.task_id) from error
 
     async def finished(self, timeout: Duration | None) -> dict[str, Any]:
         deadline, grace_end = _to_deadline(timeout), time.monotonic() + self._grace
@@ -106,9 +111,9 @@ class TaskCalls:
     def send_signal(
         self, name: str, payload: object, *, id: str | None, wait: str | dict[str, Any] | None, by: str | None
     ) -> Coroutine[Any, Any, bool]:
-        fields = {"payload": payload, "requestId": new_task_id(), **without_none(id=id, wait=wait, by=by)}
+        fields = to_value({"requestId": new_task_id(), **without_none(id=id, wait=wait, by=by)}, "signal")
         path = f"{self._path}/signals/{check_name(name, 'signal')}"
-        request = Request("POST", path, dumps(to_value(fields, "signal")), is_write=True)
+        request = Request("POST", path, dumps({"payload": encode_signal(payload), **fields}), is_write=True)
 
         async def send_signal() -> bool:
             receipt = await self._write(request)
@@ -142,8 +147,9 @@ class TaskCalls:
     ) -> Relay:
         return Relay(request, functools.partial(self.open_reader, timeout, **options), after, state)
 
-    async def read_events(self, reader: EventReader) -> list[Any]:
-        events = (to_event(wire, self.task_id, result_type=self._result_type) for wire in await reader.read())
+    async def read_events(self, reader: EventReader, published_type: object) -> list[Any]:
+        types = {"published_type": published_type, "result_type": self._result_type}
+        events = (to_event(wire, self.task_id, **types) for wire in await reader.read())
         return [event for event in events if event is not None]
 
     async def read_chunks(self, reader: EventReader, chunk_type: object) -> list[Any]:

@@ -12,9 +12,9 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, TypeAlias, cast
 
-from .._codec import find_decoder
 from .._definitions import Handler
 from .._errors import ReeveError, quote, suggest
+from .._values.decoders import find_decoder
 
 HandlerSource: TypeAlias = "Handler[Any, Any] | types.ModuleType | str"
 

@@ -7,12 +7,12 @@ import logging
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from .._codec import decode
 from .._context import Context
 from .._definitions import Handler
 from .._durable.attempt import run_durable
 from .._http.io import run_blocking
 from .._json import InvalidValueError
+from .._values.codec import decode
 from .django_connections import own_django_connections
 from .link import Json, Outcome
 from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped

@@ -112,7 +112,7 @@ class _Offloads:
 
 def allow_deep_values() -> None:
     """Each level of a value takes a few calls to convert, and one deep payload must not make a poll unreadable."""
-    sys.setrecursionlimit(max(sys.getrecursionlimit(), 3 * NESTING_MAX))
+    sys.setrecursionlimit(max(sys.getrecursionlimit(), 5 * NESTING_MAX))
 
 
 def _settle(run: Run, task: asyncio.Task[Outcome]) -> None:

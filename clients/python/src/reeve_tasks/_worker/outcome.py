@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import os
 import traceback
-from typing import Any
 
-from .._codec import encode
 from .._durations import to_ms
 from .._errors import ReeveError
 from .._failures import DoNotRetry, RetryAfter, list_leaves, list_members
 from .._http.failure import parse_retry_after
 from .._json import InvalidValueError, dumps
+from .._values.codec import encode
 from .link import Json, Outcome
 
 VALUE_BYTES_MAX = 32 * 1024 * 1024
@@ -26,7 +25,7 @@ class RefusedValueError(ReeveError):
     """A value of this attempt cannot be used. A retry would not change that."""
 
 
-def serialize(value: object, *, what: str, code: str, bytes_max: int, annotation: object = Any) -> bytes:
+def serialize(value: object, *, what: str, code: str, bytes_max: int, annotation: object) -> bytes:
     """Returns the JSON text, which the handler can no longer change. Raises `RefusedValueError`."""
     try:
         text = dumps(encode(value, annotation))

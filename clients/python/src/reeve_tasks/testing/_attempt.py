@@ -9,6 +9,7 @@ import json
 from typing import Any
 
 from .._definitions import Handler
+from .._values.codec import decode
 from .._worker.execute import execute_async, execute_sync
 from .._worker.link import Json, Outcome, StopReason
 from .._worker.run import Run
@@ -78,16 +79,16 @@ class VirtualAttempt:
         self._result.log += text
 
     def save(self, state: bytes) -> None:
-        self._result.saved, self._saves = json.loads(state), self._saves + 1
+        self._result.saved, self._saves = decode(json.loads(state)), self._saves + 1
         self._run.acknowledge(self._saves, self._writes)
 
     def write(self, stream: str, chunk: bytes) -> None:
-        self._result.streams.setdefault(stream, []).append(json.loads(chunk))
+        self._result.streams.setdefault(stream, []).append(decode(json.loads(chunk)))
         self._writes += 1
         self._run.acknowledge(self._saves, self._writes)
 
     def publish(self, state: bytes) -> None:
-        self._result.published = json.loads(state)
+        self._result.published = decode(json.loads(state))
 
     def finish(self, outcome: Outcome) -> None:
         """Only an executor calls it."""

@@ -10,9 +10,8 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, NoReturn
 
-from .._codec import decode
 from .._errors import quote
-from .._json import to_json
+from .._values.codec import UNKNOWN_TYPE, decode, encode
 from .._worker.link import Json
 from ._attempt import VirtualAttempt
 from ._types import RecordedStep, RecordedSteps, Records, ScriptedSignal
@@ -62,10 +61,12 @@ class Journal:
         self._last_call, self._clock_reads, self.refused = "", 0, []
         while (call := await attempt.next_call()) is not None:
             if call["do"] == "start":
-                start = {"recorded": [], "omitted": list(self._inherited_outcomes), "hasBegun": bool(self._inherited)}
-                attempt.answer(call, value={**start, **self.records.accepted})
-            elif call["do"] == "payload":
-                self.records.accepted = {"hasBegun": True, "payload": {"changes": call["changes"]}}
+                start = {
+                    "recorded": [],
+                    "omitted": list(self._inherited_outcomes),
+                    "hasBegun": bool(self.records.order),
+                }
+                attempt.answer(call, value=start)
             elif call["do"] == "write":
                 self._write([call["write"]] if self._position >= self._logged else [])
             elif call["do"] in ("end", "restart"):
@@ -107,7 +108,7 @@ class Journal:
         records.undoable.remove(name)
         is_undone = call is not None
         if call is not None and call["do"] == "step":
-            is_undone = await self._try_undo(call, self._run.steps[name].value, self._to_key(name), call.get("options"))
+            is_undone = await self._try_undo(call, self._find_result(name), self._to_key(name), call.get("options"))
         elif call is not None:
             child = world.submit(call)["child"]
             status = await world.answer({"do": "finished", "child": child})
@@ -243,7 +244,7 @@ class Journal:
             message = f'Step "{name}" failed: {step.error["message"]}'
             await self._undo_failure(name, message)
             raise CallError("step_failed", message, step=name, cause=step.error)
-        return step.value
+        return self._find_result(name)
 
     def _commit(self) -> None:
         if self._is_cleaning_up:
@@ -299,15 +300,26 @@ class Journal:
             if "misuse" in end or end.get("again") == "later":
                 raise EndOfAttempt(end=end)
             if "error" not in end:
-                step.state, step.value, step.error = "succeeded", end.get("result"), None
+                step.state, step.error = "succeeded", None
+                self._record_result(name, end.get("result"))
                 break
-            step.failures, step.error, step.value = step.failures + 1, end["error"], end.get("result", step.value)
+            step.failures, step.error = step.failures + 1, end["error"]
+            if "result" in end:
+                self._record_result(name, end["result"])
             if end.get("again") == "never" or step.failures > options.get("retries", self._policy["retries"]):
                 step.state = "failed"
             backoff = options.get("backoff", self._policy.get("backoffMs"))
             backoff_max = options.get("backoffMax", self._policy.get("backoffMaxMs"))
             self._wake_at[name] = self._world.now + find_delay(end, step.failures, backoff, backoff_max)
         self.records.ended.append(name)
+
+    def _record_result(self, name: str, form: object) -> None:
+        self.records.results[name], self._run.steps[name].value = form, decode(form)
+
+    def _find_result(self, name: str) -> Any:
+        """A step that the test has built has only its value."""
+        results = self.records.results
+        return results[name] if name in results else encode(self._run.steps[name].value, UNKNOWN_TYPE)
 
     def _to_key(self, name: str) -> str:
         return hashlib.sha256(f"{self._key} {name}".encode()).hexdigest()[:32]
@@ -338,7 +350,8 @@ class Journal:
         self.records.ended.append(wait["name"])
         if (first := self._find_signal(wait["name"])) is not None:
             self._world.signals.remove(first)
-            step.value = {"name": first[1].name, "payload": to_json(first[1].payload)}
+            signal = {"name": first[1].name, "payload": encode(first[1].payload, UNKNOWN_TYPE)}
+            self._record_result(wait["name"], signal)
 
     def _find_child(self, id: str) -> str:
         return f"child {self._world.find_child_key(id)}"
@@ -404,9 +417,9 @@ class Journal:
             if "log" in write:
                 self._run.log += write["log"]
             elif "stream" in write:
-                self._run.streams.setdefault(write["stream"], []).append(write["value"])
+                self._run.streams.setdefault(write["stream"], []).append(decode(write["value"]))
             else:
-                self._run.published = write["value"]
+                self._run.published = decode(write["value"])
 
     def _restore_error(self, call: Json) -> Json:
         """The failure of a step is final, because every retry would replay it."""

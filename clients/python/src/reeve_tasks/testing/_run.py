@@ -9,12 +9,13 @@ from collections.abc import Coroutine
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from .._codec import decode
 from .._definitions import Handler
 from .._eager import eager
 from .._errors import invalid_argument, quote, suggest
 from .._ids import new_task_id
-from .._json import to_json
+from .._json import InvalidValueError
+from .._values.codec import UNKNOWN_TYPE, decode, encode
+from .._values.compare import ChangedValueError
 from .._worker.link import Json
 from .._worker.outcome import to_failure
 from ._attempt import VirtualAttempt
@@ -35,7 +36,7 @@ def run_handler(handler: Handler[P, R], payload: P | None = None, **options: Unp
     """Runs a task to its end, with its retries. Sleeps, signal timeouts and backoffs take no real time.
 
     A durable handler is replayed at each wait, and the test fails if it then makes other calls. `children` has for each
-    child handler a result, an exception, a function of the JSON payload, or a handler to run. `steps` of an earlier
+    child handler a result, an exception, a function of the payload, or a handler to run. `steps` of an earlier
     run continues that task, as after a deployment. `changes` overrides the answers of `changed()`.
     `cancel_after` cancels a durable task, and `stop_after` ends the test of one that
     never ends. In an async test, use `run_handler_async`.
@@ -57,7 +58,7 @@ def run_handler_async(
             raise invalid_argument(
                 f"The option {name!r} requires a {'plain' if handler.is_durable else 'durable'} handler."
             )
-    taken = to_json(payload)
+    taken = _encode_payload(handler, payload)
 
     async def run_handler_async() -> HandlerRun[R]:
         return await _VirtualTask(handler, taken, options).complete()
@@ -65,12 +66,22 @@ def run_handler_async(
     return run_handler_async()
 
 
+def _encode_payload(handler: Handler[Any, Any], payload: object) -> Any:
+    """A payload that does not match its annotation is sent as by name, so that a test can see the task fail."""
+    try:
+        return encode(payload, handler.payload_type)
+    except ChangedValueError:
+        raise
+    except InvalidValueError:
+        return encode(payload, UNKNOWN_TYPE)
+
+
 class _VirtualTask:
     def __init__(self, handler: Handler[Any, Any], payload: object, options: RunOptions) -> None:
         self._handler, self._payload, self._options = handler, payload, options
-        self._run = HandlerRun[Any](saved=to_json(options.get("saved")))
-        children: RunOptions = {"children": options.get("children", {})}
-        self._world = World(options, self._run, lambda child, given: run_handler_async(child, given, **children))
+        self._run = HandlerRun[Any](saved=decode(encode(options.get("saved"), Any)))
+        self._world = World(options, self._run, self._run_child)
+        self._result: object = None
         self._id = new_task_id()
         self._policy = {**handler.defaults, "retries": options.get("retries", handler.defaults.get("retries", 0))}
         self._journal = Journal(self._world, self._id, self._policy, options.get("steps"))
@@ -101,6 +112,10 @@ class _VirtualTask:
                 self._journal.records.now, self._journal.records.started_at = world.now, world.started_at
                 run.elapsed = timedelta(milliseconds=world.now)
                 return run
+
+    async def _run_child(self, handler: Handler[Any, Any], payload: object) -> tuple[HandlerRun[Any], object]:
+        child = _VirtualTask(handler, payload, {"children": self._options.get("children", {})})
+        return await child.complete(), child._result
 
     async def _serve(self, attempt: VirtualAttempt) -> Json:
         if self._handler.is_durable:
@@ -133,12 +148,13 @@ class _VirtualTask:
         if self._journal.is_interrupted and end.get("again") != "later":
             return await self._fail({"code": "cancelled", "message": "The task was cancelled"})
         if last.get("do") == "restart":
-            run.restarts.append(last["payload"])
+            run.restarts.append(decode(last["payload"]))
             self._payload, self._failures, self._deferrals = last["payload"], 0, 0
             self._journal = Journal(world, self._id, self._policy)
             return world.now
         if "error" not in end:
-            run.outcome, run.value = "succeeded", decode(end.get("result"), self._handler.result_type)
+            self._result = end.get("result")
+            run.outcome, run.value = "succeeded", decode(self._result, self._handler.result_type)
             return None
         self._journal.forget_path()
         if "cannotRead" in end:
@@ -166,7 +182,7 @@ class _VirtualTask:
         return {
             "taskId": self._id,
             "handler": self._handler.name,
-            "payload": to_json(self._payload),
+            "payload": self._payload,
             "queue": self._policy.get("queue", "default"),
             "workerId": "test-worker",
             "attempt": self._run.attempts,
@@ -176,5 +192,5 @@ class _VirtualTask:
             "deferrals": self._deferrals,
             "submittedAt": self._world.started_at,
             "tags": dict(self._options.get("tags", self._policy.get("tags", {}))),
-            "saved": self._run.saved,
+            "saved": encode(self._run.saved, Any),
         }

@@ -45,7 +45,7 @@ class RecordedStep:
     kind: Literal["step", "sleep", "signal"]
     state: Literal["pending", "succeeded", "failed"] = "pending"
     value: Any = None
-    """The result as JSON. Of a signal: its `name` and `payload`."""
+    """The result, read without its annotation. Of a signal: its `name` and `payload`."""
     error: dict[str, Any] | None = None
     failures: int = 0
 
@@ -71,8 +71,8 @@ class Records:
     changes: dict[str, bool] = field(default_factory=dict[str, bool])
     required_changes: set[str] = field(default_factory=set[str])
     """Those whose new branch the task has taken, and that are not retired."""
-    accepted: dict[str, Any] = field(default_factory=dict[str, Any])
-    """What the start of an attempt says about the payload."""
+    results: dict[str, Any] = field(default_factory=dict[str, Any])
+    """Of the steps and waits, in their stored form."""
     now: float = 0
     started_at: float | None = None
     """When the virtual time was 0, in milliseconds since the epoch."""
@@ -86,7 +86,7 @@ class RecordedSteps(dict[str, RecordedStep]):
 
 @dataclass(frozen=True)
 class SubmittedChild:
-    """A child task, with its payload as JSON, and its options as the HTTP API spells them."""
+    """A child task, with its payload read without an annotation, and its options as the HTTP API spells them."""
 
     handler: str
     payload: Any

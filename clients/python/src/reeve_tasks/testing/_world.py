@@ -12,7 +12,7 @@ from .._definitions import Handler, to_handler_name
 from .._durations import to_ms
 from .._errors import quote
 from .._ids import new_task_id
-from .._json import to_json
+from .._values.codec import UNKNOWN_TYPE, decode, encode
 from .._worker.link import Json
 from ._types import HandlerRun, RecordedSteps, RunOptions, SubmittedChild
 
@@ -31,8 +31,9 @@ class World:
         self,
         options: RunOptions,
         run: HandlerRun[Any],
-        run_child: Callable[[Handler[Any, Any], object], Awaitable[HandlerRun[Any]]],
+        run_child: Callable[[Handler[Any, Any], object], Awaitable[tuple[HandlerRun[Any], object]]],
     ) -> None:
+        """`run_child` takes the stored payload, and also returns the stored result."""
         self.run, self.started_at, self.now = run, float(int(time.time() * 1000)), 0.0
         self.cancel_at = to_ms(options["cancel_after"], "cancel_after") if "cancel_after" in options else math.inf
         self.stop_at = to_ms(options["stop_after"], "stop_after") if "stop_after" in options else math.inf
@@ -50,6 +51,7 @@ class World:
         self._run_child = run_child
         self._ids: dict[object, str] = {}
         self._children: dict[str, SubmittedChild] = {}
+        self._payloads: dict[str, object] = {}
         self._statuses: dict[str, Json] = {}
 
     def send_due_signals(self, waits: Sequence[tuple[Sequence[str], bool]]) -> None:
@@ -68,11 +70,12 @@ class World:
 
     def submit(self, call: Json) -> Json:
         task = dict(call["task"])
-        child = SubmittedChild(task.pop("handler"), task.pop("payload"), call.get("childKey"), task)
+        form = task.pop("payload")
+        child = SubmittedChild(task.pop("handler"), decode(form), call.get("childKey"), task)
         identity = len(self.run.restarts), child.child_key or task.get("id") or call["nth"]
         id = self._ids.setdefault(identity, task.get("id") or new_task_id())
         if id not in self._children:
-            self._children[id] = child
+            self._children[id], self._payloads[id] = child, form
             if f"child {child.child_key}" not in self.inherited_children:
                 self.run.children.append(child)
         return {"child": id, "taskId": id, "joined": False}
@@ -108,12 +111,12 @@ class World:
             raise AssertionError(f"No mock for the child task {quote(child.handler)}. Add it to `children`.")
         mock: Any = self._mocks[child.handler]
         if isinstance(mock, Handler):
-            run = await self._run_child(mock, child.payload)  # pyright: ignore[reportUnknownArgumentType]
+            run, form = await self._run_child(mock, self._payloads[id])  # pyright: ignore[reportUnknownArgumentType]
             if run.outcome == "suspended":
                 raise AssertionError(f"The child task {quote(child.handler)} waits for ever. Give it a mock.")
             if mock.is_durable and not cast(RecordedSteps, run.steps).records.in_place:
                 self.without_work.add(id)
-            return {"outcome": run.outcome, "result": to_json(run.value), "error": run.error}
+            return {"outcome": run.outcome, "result": form, "error": run.error}
         try:
             if isinstance(mock, Exception):
                 raise mock
@@ -126,7 +129,7 @@ class World:
                 "outcome": "failed",
                 "error": {"code": "handler_failed", "message": f"{type(error).__name__}: {error}"},
             }
-        return {"outcome": "succeeded", "result": to_json(result)}
+        return {"outcome": "succeeded", "result": encode(result, UNKNOWN_TYPE)}
 
 
 def find_delay(end: Json, failures: int, backoff_ms: int | None, backoff_ms_max: int | None) -> float:

@@ -1,8 +1,12 @@
-"""Validates JSON values against annotations, and builds the annotated types from them."""
+"""Validates the stored form against an annotation, and builds the annotated type from it.
+
+An annotation also reads the plain JSON that an HTTP client sends and that release 1 has stored, such as a time as text.
+"""
 
 from __future__ import annotations
 
 import collections.abc as abc
+import contextlib
 import dataclasses
 import datetime
 import decimal
@@ -11,19 +15,22 @@ import functools
 import inspect
 import pathlib
 import re
-import sys
 import types
 import typing
 import uuid
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, TypeAlias, cast
 
-from ._errors import quote
-from ._json import InvalidValueError, check_integer, dumps, is_model, to_json
+from .._errors import quote
+from .._json import INTEGER_MAX, InvalidValueError, to_json
+from .forms import at, collect, find_tag, from_stored, read_entries, read_items
+from .models import build_adapter
+from .times import normalize_iso
+from .writer import Writer
 
 Decoder: TypeAlias = Callable[[Any], Any]
 
-_COLLECTIONS: dict[object, Decoder] = {
+_COLLECTIONS: dict[object, type[Any]] = {
     **dict.fromkeys([list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable], list),
     **dict.fromkeys([set, abc.Set, abc.MutableSet], set),
     frozenset: frozenset,
@@ -33,24 +40,8 @@ _MAPPINGS = (dict, abc.Mapping, abc.MutableMapping)
 _QUALIFIERS = ("Required", "NotRequired", "ReadOnly", "Final")
 
 
-def encode(value: object, annotation: object = Any) -> Any:
-    """Returns the JSON form of a value, after checking that `decode` accepts it. Raises `InvalidValueError`."""
-    data = to_json(value)
-    if annotation is not Any:
-        _check_classes(value, decode(data, annotation))
-    return data
-
-
-def decode(data: object, annotation: object = Any) -> Any:
-    """Builds a value of the annotated type. Raises `InvalidValueError`, or `TypeError` for an unsupported type."""
-    try:
-        return find_decoder(annotation)(data)
-    except RecursionError:
-        raise InvalidValueError("it is nested too deeply") from None
-
-
 def find_decoder(annotation: object) -> Decoder:
-    """Raises `TypeError` for a type that has no JSON form."""
+    """Raises `TypeError` for a type that cannot be stored."""
     try:
         hash(annotation)
     except TypeError:
@@ -68,10 +59,10 @@ def _build_decoder(annotation: Any) -> Decoder:
     origin: Any = typing.get_origin(annotation) or annotation
     arguments = typing.get_args(annotation)
     if annotation is Any or annotation is object or isinstance(annotation, typing.TypeVar):
-        return lambda data: data
+        return from_stored
     if origin is typing.Annotated:
         has_rules = any(type(one).__module__.startswith(("pydantic", "annotated_types")) for one in arguments[1:])
-        return _build_adapter(annotation) if has_rules else find_decoder(arguments[0])
+        return build_adapter(annotation) if has_rules else find_decoder(arguments[0])
     if getattr(origin, "_name", None) in _QUALIFIERS:
         return find_decoder(arguments[0])
     if hasattr(annotation, "__supertype__"):  # NewType
@@ -86,15 +77,15 @@ def _build_decoder(annotation: Any) -> Decoder:
     if origin is tuple and arguments and arguments[-1] is not ...:
         return _build_tuple(arguments, tuple)
     if origin in _COLLECTIONS:
-        return _build_collection(arguments[0] if arguments else Any, _COLLECTIONS[origin])
+        return _build_collection(arguments[0] if arguments else Any, origin)
     if origin in _MAPPINGS:
-        return _build_mapping(*(arguments or (str, Any)))
+        return _build_mapping(*(arguments or (Any, Any)))
     return _SCALARS.get(origin) or _build_class(origin, annotation)
 
 
 def _build_class(cls: Any, annotation: Any) -> Decoder:
     if not inspect.isclass(cls) or hasattr(cls, "__pydantic_validator__"):
-        return _build_adapter(annotation)
+        return build_adapter(annotation)
     if issubclass(cls, enum.Flag):
         return _build_scalar(f"a value of {cls.__name__}", (int,), cls)
     if issubclass(cls, enum.Enum):
@@ -107,106 +98,136 @@ def _build_class(cls: Any, annotation: Any) -> Decoder:
         named = cast(Any, cls)
         hints = _read_hints(named)
         return _build_tuple([hints.get(name, Any) for name in named._fields], named._make)
-    return _build_adapter(annotation)
+    return build_adapter(annotation)
 
 
 def _mismatch(expected: str, data: object) -> InvalidValueError:
     """Names only the type of the value, because an error is visible to people who may not read payloads."""
-    return InvalidValueError(f"expected {expected}; got {'None' if data is None else type(data).__name__}")
+    found = find_tag(data) or ("None" if data is None else type(data).__name__)
+    return InvalidValueError(f"expected {expected}; got {found[:30]}")
 
 
-def _build_scalar(expected: str, accepted: tuple[type, ...], convert: Decoder) -> Decoder:
+def _build_scalar(expected: str, accepted: tuple[type, ...], convert: Decoder, *, own: type | None = None) -> Decoder:
+    """A value of the class `own` needs no conversion."""
+
     def decode_scalar(data: object) -> Any:
-        if type(data) not in accepted:
+        value = from_stored(data)
+        if type(value) is own:
+            return value
+        if type(value) not in accepted:
             raise _mismatch(expected, data)
         try:
-            return convert(data)
-        except InvalidValueError:
-            raise
+            return convert(value)
         except (ValueError, ArithmeticError):
             raise InvalidValueError(f"expected {expected}") from None
 
     return decode_scalar
 
 
-def _normalize_time(text: str) -> str:
-    """Python 3.10 reads neither "Z" nor every number of decimals."""
-    return re.sub(r"\.(\d+)", lambda match: f".{match[1]:0<6.6}", re.sub("[Zz]$", "+00:00", text))
+def _to_integer(number: float) -> int:
+    """A larger float may have been rounded."""
+    if not number.is_integer() or abs(number) > INTEGER_MAX:
+        raise ValueError
+    return int(number)
 
 
-def _parse_decimal(data: object) -> decimal.Decimal:
+def _to_float(number: int) -> float:
+    if float(number) != number:
+        raise ValueError
+    return float(number)
+
+
+def _to_decimal(data: object) -> decimal.Decimal:
     number = decimal.Decimal(str(data))
     if not number.is_finite():
         raise ValueError
     return number
 
 
-_SCALARS: dict[object, Decoder] = {
-    **dict.fromkeys([None, types.NoneType], _build_scalar("None", (types.NoneType,), lambda data: data)),
-    str: _build_scalar("a string", (str,), str),
-    bool: _build_scalar("a boolean", (bool,), bool),
-    int: _build_scalar("an integer", (int,), check_integer),
-    float: _build_scalar("a number", (int, float), float),
-    decimal.Decimal: _build_scalar('a decimal such as "9.99"', (str, int, float), _parse_decimal),
-    uuid.UUID: _build_scalar("a UUID", (str,), uuid.UUID),
-    datetime.datetime: _build_scalar(
+_CONVERSIONS: dict[type, tuple[str, tuple[type, ...], Decoder]] = {
+    types.NoneType: ("None", (), from_stored),
+    str: ("a string", (), str),
+    bool: ("a boolean", (), bool),
+    bytes: ("bytes", (), bytes),
+    bytearray: ("bytes", (bytes,), bytearray),
+    int: ("an integer", (float,), _to_integer),
+    float: ("a number", (int,), _to_float),
+    decimal.Decimal: ('a decimal such as "9.99"', (str, int, float), _to_decimal),
+    uuid.UUID: ("a UUID", (str,), uuid.UUID),
+    datetime.datetime: (
         'a time such as "2030-01-31T08:00:00Z"',
         (str,),
-        lambda text: datetime.datetime.fromisoformat(_normalize_time(text)),
+        lambda text: datetime.datetime.fromisoformat(normalize_iso(text)),
     ),
-    datetime.date: _build_scalar('a date such as "2030-01-31"', (str,), datetime.date.fromisoformat),
-    datetime.time: _build_scalar(
-        'a time of day such as "08:00:00"', (str,), lambda text: datetime.time.fromisoformat(_normalize_time(text))
+    datetime.date: ('a date such as "2030-01-31"', (str,), datetime.date.fromisoformat),
+    datetime.time: (
+        'a time of day such as "08:00:00"',
+        (str,),
+        lambda text: datetime.time.fromisoformat(normalize_iso(text)),
     ),
-    datetime.timedelta: _build_scalar("seconds", (int, float), lambda seconds: datetime.timedelta(seconds=seconds)),
+    datetime.timedelta: ("a duration or seconds", (int, float), lambda seconds: datetime.timedelta(seconds=seconds)),
 }
+_SCALARS: dict[object, Decoder] = {cls: _build_scalar(*rule, own=cls) for cls, rule in _CONVERSIONS.items()}
+_SCALARS[None] = _SCALARS[types.NoneType]
+
+
+def _list_forms(value: object) -> Iterator[Any]:
+    """Yields each form in which a value may be stored."""
+    for write in (Writer(is_exact=False).write, Writer(is_exact=True).write, to_json):
+        with contextlib.suppress(InvalidValueError):
+            yield write(value)
 
 
 def _build_choice(choices: Iterable[object]) -> Decoder:
-    forms = [(to_json(choice), choice) for choice in choices]
+    known = [(list(_list_forms(choice)), choice) for choice in choices]
 
     def decode_choice(data: object) -> Any:
-        for form, choice in forms:
-            if form == data and isinstance(form, bool) == isinstance(data, bool):
+        for forms, choice in known:
+            if any(form == data and isinstance(form, bool) == isinstance(data, bool) for form in forms):
                 return choice
-        raise InvalidValueError(f"expected one of {quote([form for form, _ in forms])}")
+        raise InvalidValueError(f"expected one of {quote([forms[0] for forms, _ in known if forms])}")
 
     return decode_choice
 
 
-def _decode_member(decoder: Decoder, data: object, step: str | int) -> Any:
-    try:
-        return decoder(data)
-    except InvalidValueError as error:
-        error.steps.insert(0, step)
-        raise
-
-
-def _require_list(data: object) -> list[Any]:
-    if not isinstance(data, list):
+def _require_sequence(data: object) -> list[Any]:
+    items = read_items(data)
+    if items is None or items[0] not in (list, tuple):
         raise _mismatch("a list", data)
-    return cast("list[Any]", data)
+    return items[1]
 
 
-def _require_dict(data: object) -> dict[str, Any]:
-    if not isinstance(data, dict):
+def _require_entries(data: object) -> Iterable[tuple[Any, Any]]:
+    if (entries := read_entries(data)) is None:
         raise _mismatch("an object", data)
-    return cast("dict[str, Any]", data)
+    return entries
 
 
-def _build_collection(item: object, collect: Decoder) -> Decoder:
-    decoder = find_decoder(item)
-    return lambda data: collect([_decode_member(decoder, one, at) for at, one in enumerate(_require_list(data))])
+def _build_collection(item: object, origin: Any) -> Decoder:
+    """An abstract annotation, such as `Sequence`, keeps the class that was sent."""
+    decoder, default = find_decoder(item), _COLLECTIONS[origin]
+
+    def decode_collection(data: object) -> Any:
+        if (found := read_items(data)) is None:
+            raise _mismatch("a list", data)
+        sent, items = found
+        cls: Any = sent if issubclass(sent, origin) else default
+        if sent in (set, frozenset) and cls in (list, tuple):
+            raise _mismatch("a list", data)
+        members = [at(index, decoder, one) for index, one in enumerate(items)]
+        return cls(members) if sent is list else collect(cls, members)
+
+    return decode_collection
 
 
-def _build_tuple(items: Iterable[object], collect: Decoder) -> Decoder:
+def _build_tuple(items: Iterable[object], build: Decoder) -> Decoder:
     decoders = [find_decoder(item) for item in items]
 
     def decode_tuple(data: object) -> Any:
-        members = _require_list(data)
+        members = _require_sequence(data)
         if len(members) != len(decoders):
             raise InvalidValueError(f"expected {len(decoders)} items; got {len(members)}")
-        return collect([_decode_member(decoders[at], one, at) for at, one in enumerate(members)])
+        return build([at(index, decoders[index], one) for index, one in enumerate(members)])
 
     return decode_tuple
 
@@ -214,29 +235,28 @@ def _build_tuple(items: Iterable[object], collect: Decoder) -> Decoder:
 def _build_mapping(key: object, value: object) -> Decoder:
     key_decoder, value_decoder = find_decoder(key), find_decoder(value)
 
-    def decode_key(name: str) -> Any:
+    def decode_key(name: object) -> Any:
         try:
             return key_decoder(name)
         except InvalidValueError:
-            if not re.fullmatch("-?[0-9]{1,100}", name):
+            if not isinstance(name, str) or not re.fullmatch("-?[0-9]{1,100}", name):
                 raise
             return int(name) if key is int else key_decoder(int(name))
 
-    return lambda data: {
-        _decode_member(decode_key, name, name): _decode_member(value_decoder, one, name)
-        for name, one in _require_dict(data).items()
-    }
+    return lambda data: collect(
+        dict, [(at(name, decode_key, name), at(name, value_decoder, one)) for name, one in _require_entries(data)]
+    )
 
 
 def _build_union(members: tuple[Any, ...]) -> Decoder:
-    """Prefers the member whose JSON form is exactly the data, because a dataclass also accepts further fields."""
+    """Prefers the member that is stored as exactly this data, because a dataclass also accepts further fields."""
     is_optional = types.NoneType in members
     # Try int first, because the float decoder would accept 1 too.
     ordered = sorted((one for one in members if one is not types.NoneType), key=lambda one: one is not int)
     decoders = [find_decoder(member) for member in ordered]
 
     def decode_union(data: object) -> Any:
-        if data is None and is_optional:
+        if is_optional and (data is None or find_tag(data) == "undefined"):
             return None
         if len(decoders) == 1:
             return decoders[0](data)
@@ -248,7 +268,7 @@ def _build_union(members: tuple[Any, ...]) -> Decoder:
             except InvalidValueError as error:
                 errors.append(error)
         if matches:
-            return matches[0] if len(matches) == 1 else next((m for m in matches if to_json(m) == data), matches[0])
+            return matches[0] if len(matches) == 1 else next((m for m in matches if data in _list_forms(m)), matches[0])
         names = (getattr(member, "__name__", member) for member in ordered)
         reasons = ", ".join(f"{name} ({error})" for name, error in zip(names, errors, strict=True))
         raise InvalidValueError(f"it matches none of {reasons}")
@@ -287,15 +307,15 @@ class _Record:
         ]
 
     def __call__(self, data: object) -> Any:
-        given = _require_dict(data)
+        given = {key: one for key, one in _require_entries(data) if isinstance(key, str)}
         values: dict[str, Any] = {}
         for name, decoder, is_required in self._fields:
             if name in given:
-                values[name] = _decode_member(decoder, given[name], name)
+                values[name] = at(name, decoder, given[name])
             elif is_required:
                 raise InvalidValueError("it is required", [name])
         if not self._is_dataclass:
-            return {**given, **values}
+            return {name: values[name] if name in values else at(name, from_stored, given[name]) for name in given}
         try:
             return self._cls(**values)
         except (ValueError, TypeError, AssertionError) as error:  # From __post_init__.
@@ -317,49 +337,3 @@ def _bind(hint: Any, parameters: tuple[Any, ...], arguments: tuple[Any, ...]) ->
         return bound.get(hint, Any)
     own = getattr(hint, "__parameters__", ()) if typing.get_origin(hint) else ()
     return hint[tuple(bound.get(one, Any) for one in own)] if own else hint
-
-
-def _build_adapter(annotation: object) -> Decoder:
-    """Leaves a type to Pydantic, if the application uses it."""
-    advice = "Use JSON types, dataclasses, TypedDicts or Pydantic 2 models."
-    unsupported = TypeError(f"The type {quote(annotation)} has no JSON form. {advice}")
-    pydantic = sys.modules.get("pydantic")
-    if pydantic is None or not hasattr(pydantic, "TypeAdapter") or annotation is bytes:
-        raise unsupported
-    try:
-        adapter = pydantic.TypeAdapter(annotation)
-    except pydantic.PydanticUserError as error:
-        raise unsupported from error
-
-    def decode_model(data: object) -> Any:
-        try:
-            # A strict model accepts a string for a datetime only in JSON mode.
-            return adapter.validate_json(dumps(data))
-        except pydantic.ValidationError as error:
-            first = error.errors()[0]
-            raise InvalidValueError(first["msg"], first["loc"]) from None
-
-    return decode_model
-
-
-def _check_classes(value: Any, decoded: Any) -> None:
-    """Refuses a record that would arrive as another class, such as the second of two with the same fields."""
-    sent, received = cast("type[Any]", type(value)), cast("type[Any]", type(decoded))
-    members: Iterable[tuple[Any, Any, Any]] = ()
-    if _is_record(sent) and _is_record(received):
-        if sent is not received:
-            advice = "name its class in the annotation, and tell classes apart by a Literal field"
-            raise InvalidValueError(f"this {sent.__name__} would arrive as {received.__name__}; {advice}")
-        names: Iterable[str] = getattr(sent, "__dataclass_fields__", None) or value.__dict__
-        members = ((name, getattr(value, name, None), getattr(decoded, name, None)) for name in names)
-    elif sent in (list, tuple) and received in (list, tuple):
-        members = zip(range(len(value)), value, decoded, strict=False)
-    elif sent is dict and received is dict:
-        members = ((key, member, decoded.get(key)) for key, member in value.items())
-    for step, member, counterpart in members:
-        if not isinstance(member, str | int | float):
-            _decode_member(functools.partial(_check_classes, member), counterpart, step)
-
-
-def _is_record(cls: type[Any]) -> bool:
-    return dataclasses.is_dataclass(cls) or is_model(cls)

@@ -76,6 +76,7 @@ export const groups: readonly Group[] = [
       { names: ['access'], load: async () => (await import('./commands/access/command.ts')).addAccess },
       { names: ['notify'], load: async () => (await import('./commands/cluster/notify-command.ts')).addNotify },
       { names: ['token'], load: async () => (await import('./commands/access/token-command.ts')).addToken },
+      { names: ['encryption'], load: async () => (await import('./commands/encryption/command.ts')).addEncryption },
       { names: ['audit'], load: async () => (await import('./commands/audit/command.ts')).addAudit },
       { names: ['hosts'], load: async () => (await import('./commands/fleets/hosts-command.ts')).addHosts },
       { names: ['completion'], load: async () => (await import('./completion/command.ts')).addCompletion },

@@ -6,6 +6,7 @@ import { AttemptMetrics, BoundedLabels, ReeveRegistry } from '@reeve/execution/m
 import type { Reeve } from '@reeve/sdk';
 import { type ConnectOptions, connect } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
+import { keepEncrypted } from '@reeve/sdk/encryption';
 import { getSession } from '@reeve/sdk/following';
 import { withoutAudit } from '@reeve/sdk/reeve';
 import { type OpenTasks, surveyRows } from '@reeve/task-index';
@@ -50,7 +51,7 @@ const WORKER_POLL_MS = 10_000;
 type WithClient = <T>(work: (client: Coordination) => Promise<T>, options: RequestOptions) => Promise<T>;
 
 export interface ConsoleOptions
-  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'connectTimeoutMs'>,
+  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'encryption' | 'connectTimeoutMs'>,
     Omit<SignInOptions, 'namespace'> {
   readonly host: string;
   /** 0 picks a free port. */
@@ -100,7 +101,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const { secret, notifyTo = [], tasksMax, logger, gateway, readCertificates } = options;
   const { connect: servers, root, namespace = 'default', auth, tls, connectTimeoutMs } = options;
   const connection = { connect: servers, root, namespace: options.namespace, auth, tls, connectTimeoutMs };
-  const reeve = withoutAudit(await connect({ ...connection, logger }));
+  const reeve = keepEncrypted(withoutAudit(await connect({ ...connection, encryption: options.encryption, logger })));
   // `live` is created below, because it needs the watcher.
   const tasks = followTasks(reeve, { tasksMax, logger, publish: (change) => live.publish(change) });
   const { index, watcher } = tasks;

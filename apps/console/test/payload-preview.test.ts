@@ -12,10 +12,10 @@ test.each([
   ['mail', '😀'.repeat(500), `"${'😀'.repeat(79)}…`],
   ['mail', `x${'😀'.repeat(500)}`, `"x${'😀'.repeat(78)}…`],
 ])('previewWork() summarizes payload %# of %s', (handler, payload, preview) => {
-  expect(previewWork({ kind: 'handler', handler, payload })).toBe(preview);
+  expect(previewWork({ work: { kind: 'handler', handler, payload } })).toBe(preview);
 });
 
 test('previewWork() shows a command line without its environment', () => {
-  expect(previewWork({ kind: 'command', argv: ['echo', 'hi'], env: { TOKEN: 'secret' } })).toBe('echo hi');
-  expect(previewWork({ kind: 'command', argv: ['sh'], shell: 'ls | wc' })).toBe('ls | wc');
+  expect(previewWork({ work: { kind: 'command', argv: ['echo', 'hi'], env: { TOKEN: 'secret' } } })).toBe('echo hi');
+  expect(previewWork({ work: { kind: 'command', argv: ['sh'], shell: 'ls | wc' } })).toBe('ls | wc');
 });

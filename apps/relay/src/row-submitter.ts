@@ -103,7 +103,7 @@ export class RowSubmitter {
 
   async #sendInOrder(taskId: TaskId, rows: readonly SignalRow[]): Promise<readonly Refusal[]> {
     const context = { connection: this.#connection, layout: this.#layout, finalStatuses: this.#finalStatuses };
-    const task = new SubmittedTask(taskId, context, 'found');
+    const task = new SubmittedTask(taskId, { ...context, acceptsSenderKeys: true }, 'found');
     for (const row of rows) {
       this.#writer.expect(`signal:${taskId}`, row);
       try {

@@ -128,6 +128,7 @@ const GENERATORS: { readonly [Name in keyof Required<TaskOptions>]: Generate<Nam
   tags: ({ tagged }) => (tagged ? { customer: '42' } : undefined),
   // Only the console reads it, and the simulator has none.
   sensitive: () => undefined,
+  encryptionKeyId: () => undefined,
   retain: ({ retain = 0 }) => RETAIN_MODES[retain],
   notify: ({ notify }) => (notify ? 'https://example.com/hook' : undefined),
   retryOf: ({ retryOf }) => (retryOf ? '018bcfe5-6800-7000-8000-000000000000' : undefined),

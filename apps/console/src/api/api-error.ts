@@ -30,6 +30,7 @@ export function toProblemDetails(error: unknown): ProblemDetails {
     taskId,
     index,
     reason,
+    encryptionKeyId,
     inPlace,
     status: final,
   } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
@@ -46,6 +47,7 @@ export function toProblemDetails(error: unknown): ProblemDetails {
     ...(advice !== undefined && { advice }),
     ...(taskId !== undefined && { taskId }),
     ...(index !== undefined && { index }),
+    ...(encryptionKeyId !== undefined && { encryptionKeyId }),
     ...(reason !== undefined && { reason }),
     ...(inPlace !== undefined && { inPlace: [...inPlace] }),
     ...(final !== undefined && { outcome: final.outcome }),

@@ -15,7 +15,7 @@ import { type Actor, toSignalSender } from '../audit/audit.ts';
 import { auditChange } from '../audit/audit-request.ts';
 import { hasRight } from '../auth/caller.ts';
 import type { ConsoleState } from '../console-state.ts';
-import { auditReveal, maskEvents, rejectMask } from '../sensitive/reveal.ts';
+import { auditReveal, findKeys, maskEvents, rejectMask, revealEvents } from '../sensitive/reveal.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
 export interface BrowserContext<Query, Body> extends TokenHolder {
@@ -70,11 +70,13 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     run: async (context: BrowserContext<z.infer<typeof streamQuery>, undefined>) => {
       const { state, claims, query, signal } = context;
       const { task, spec } = await openTask(context, 'stream_expired');
-      const masking = { state, spec, choose: chooseForToken(context, spec) };
+      const audit = auditOnce(context);
+      const keys = await requireKeys(context, spec);
+      const masking = { state, spec, choose: chooseForToken(context, spec, audit) };
       // `streams` may be undefined. The reader then accepts a workflow too, whose waits a token may answer.
       const options = { after: query.after, streams: claims.streams, waits: true, state: true, signal };
       return createStreamResponse(
-        (given) => narrowWaits(maskEvents(task.readEvents(given), masking), claims.signals),
+        (given) => narrowWaits(maskEvents(revealEvents(task.readEvents(given), keys, audit), masking), claims.signals),
         toStreamRequest(context),
         options,
       );
@@ -153,16 +155,32 @@ async function openTask(
  * Chooses between the real and the masked form of an event. A token gets the real chunks of the streams that it lists,
  * if its API key may reveal them. The published state and the result stay masked, because a token does not list those.
  */
-function chooseForToken({ state, caller, claims, issuer }: BrowserContext<unknown, unknown>, { queue }: TaskSpec) {
-  let auditing: Promise<void> | undefined;
+function chooseForToken({ issuer }: BrowserContext<unknown, unknown>, { queue }: TaskSpec, audit: () => Promise<void>) {
   return async (masked: FollowedEvent, real: FollowedEvent): Promise<FollowedEvent> => {
     if (real.type !== 'chunk') return masked;
     if (issuer === undefined) return real;
     if (!hasRight(issuer, 'reveal', queue)) throw notAllowed('read the streams of a task with sensitive values');
-    auditing ??= auditReveal({ state, caller, call: 'GET /browser/stream' }, 'task', claims.taskId);
-    await auditing;
+    await audit();
     return real;
   };
+}
+
+function auditOnce({ state, caller, claims }: BrowserContext<unknown, unknown>): () => Promise<void> {
+  let auditing: Promise<void> | undefined;
+  return () => {
+    auditing ??= auditReveal({ state, caller, call: 'GET /browser/stream' }, 'task', claims.taskId);
+    return auditing;
+  };
+}
+
+/** A browser has no keys, so the console decrypts for it. */
+async function requireKeys({ state, issuer }: BrowserContext<unknown, unknown>, spec: TaskSpec) {
+  if (spec.encryptionKeyId === undefined) return undefined;
+  if (issuer !== undefined && !hasRight(issuer, 'reveal', spec.queue)) throw notAllowed('follow an encrypted task');
+  const keys = await findKeys({ state }, spec);
+  if (keys !== undefined) return keys;
+  const advice = 'Give the console the key, or serve the stream from the application with streamResponse().';
+  throw new ReeveError({ code: 'encryption_key_missing', advice }, 'The console does not have the key of this task.');
 }
 
 /** Hides the waits for other signals, and when they change. */

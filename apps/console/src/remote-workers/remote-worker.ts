@@ -16,6 +16,7 @@ import type { Layout, TaskId, WorkerRecord } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { Lease, ValueReferences } from './lease.ts';
 import { LiveLogs, type ServedLiveLogs } from './live-logs.ts';
+import { dropPlaintext } from './reported-plaintext.ts';
 import { findStoreDeadline } from './store-wait.ts';
 import { TaskInputs } from './task-inputs.ts';
 import { TaskReports } from './task-reports.ts';
@@ -122,6 +123,7 @@ export class RemoteWorker {
       remote: {
         host: record.host,
         pid: record.pid,
+        ...(record.encryption && { encryption: record.encryption }),
         onReleased: (taskId, result) => {
           this.#calls.release(taskId);
           this.#logs.ended(taskId);
@@ -140,6 +142,10 @@ export class RemoteWorker {
       logs: this.#logs,
       waits: this.blobWaits,
       lookUpResult,
+      awaitKey: (spec) => {
+        this.#calls.release(spec.taskId);
+        this.#session.awaitKey(spec);
+      },
     });
     this.inputs = new TaskInputs({ ...shared, values: this.#session.values, onLoaded: () => this.#notify() });
     client.onSession(({ to }) => {
@@ -153,8 +159,13 @@ export class RemoteWorker {
     await this.#session.begin();
   }
 
+  isEncrypted(taskId: string, fence: number): boolean {
+    return this.#pool.given(taskId, fence)?.spec.encryptionKeyId !== undefined;
+  }
+
   /** Processes the worker's report, and responds as soon as there is a new task or stop request. */
-  async turn(reported: TurnRequest, lease: Lease, waitOptions: WaitOptions): Promise<PollResult> {
+  async turn(given: TurnRequest, lease: Lease, waitOptions: WaitOptions): Promise<PollResult> {
+    const reported = dropPlaintext(given, (taskId, fence) => this.isEncrypted(taskId, fence));
     const arrivedAt = monotonicClock.now();
     const turn = Symbol('turn');
     this.#turn = turn;

@@ -105,6 +105,7 @@ function toApiTask({ taskId, fence, spec }: DeliveredTask): ApiTask {
     ...(submittedAt !== undefined && { submittedAt }),
     ...(retriesLeft && repeat !== 'once' && { retriesLeft }),
     ...(tags && { tags }),
+    ...(spec.encryptionKeyId !== undefined && { encryptionKeyId: spec.encryptionKeyId }),
     ...(schedule && { schedule }),
     ...(deferrals && { deferrals }),
     ...(spec.resumptions && { resumptions: spec.resumptions }),

@@ -24,6 +24,8 @@ export interface TaskReportsOptions {
   /** For a result that is repeated because the response was lost: looks up whether it was written. */
   readonly lookUpResult: (taskId: TaskId) => Promise<CompletionResult>;
   /** Fires when this console stops serving the worker. */
+  /** Hands back a task whose key the worker lacks. */
+  readonly awaitKey: (spec: AttemptSpec) => void;
   readonly closed: AbortSignal;
 }
 
@@ -108,7 +110,11 @@ export class TaskReports {
     const { pool, lookUpResult } = this.#options;
     const { taskId, fence } = reported;
     const given = pool.given(taskId, fence);
-    if (given !== undefined) {
+    if (given !== undefined && reported.missingKey === true) {
+      this.#completions.set(taskId, deferred());
+      pool.drop(given);
+      this.#options.awaitKey(given.spec);
+    } else if (given !== undefined) {
       pool.markReturned(given);
       this.#options.logs.complete(given.spec, reported.output);
       await this.#save(reported, given, deadline);

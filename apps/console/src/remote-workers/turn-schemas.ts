@@ -67,6 +67,10 @@ export const registration = z
       .record(z.string(), z.union([z.number(), z.string()]))
       .optional()
       .meta({ description: 'Counted resources that its tasks share, such as {"cpu": 16, "memory": "64G"}.' }),
+    encryption: z
+      .enum(['optional', 'required'])
+      .optional()
+      .describe('Present if the worker has encryption keys. With "required", it gets only encrypted tasks.'),
     host: z.string().max(255).optional().describe('Host name.'),
     pid: z.int().min(0).optional().describe('Process id.'),
     leaseMs: z
@@ -165,6 +169,10 @@ const finished = z.strictObject({
     description: 'A key of the task, or its family. No task with that key starts until the delay is over.',
   }),
   returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
+  missingKey: z
+    .literal(true)
+    .optional()
+    .describe('The worker lacks the encryption key, and did not run the task. It waits, and uses no retry.'),
   save,
   saveReference,
   writes,
@@ -216,6 +224,10 @@ export const turnAnswer = z
           timeoutMs: z.int().optional(),
           submittedAt: z.number().optional().describe('When the task was submitted, in epoch milliseconds.'),
           retriesLeft: z.int().optional().describe('Retries that remain if this attempt fails. Default: 0.'),
+          encryptionKeyId: z
+            .string()
+            .optional()
+            .describe('The key of all values and texts that the worker gets and reports.'),
           tags: LABELS.optional().describe('The tags that the task was submitted with.'),
           schedule: z
             .object({

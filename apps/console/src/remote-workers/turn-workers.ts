@@ -10,6 +10,7 @@ import { ReeveError } from '@reeve/sdk';
 import { translateError } from '@reeve/sdk/connecting';
 import { isFinalBlobError, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
+import { isEncrypted } from '@reeve/tasks/encrypted';
 import { ApiError } from '../api/api-error.ts';
 import { toDeclarations, toRunOptions } from './handler-options.ts';
 import { interrupted } from './interrupted.ts';
@@ -155,6 +156,8 @@ export class TurnWorkers {
         throw new ApiError({ code: 'not_found' }, 'The lease does not list this attempt. Send the latest lease.');
       const until = timeoutSignal(TRANSFER_WAIT_MS);
       const worker = await this.#findConnected(workerId);
+      if (worker?.isEncrypted(taskId, fence) === true && !isEncrypted(value))
+        throw new ApiError({ code: 'invalid_argument' }, 'The task is encrypted, and this value is not.');
       const stored = await this.#options.values
         .store({ taskId: taskId as TaskId, of, value }, until, worker?.blobWaits)
         .catch(throwTransferError);
@@ -378,6 +381,7 @@ function buildRecord(registration: Registration): WorkerRecord {
     memoryMb: memoryMaxMb,
     host = hostname(),
     pid = 0,
+    encryption,
     ...given
   } = registration;
   const memory = memoryMaxMb === undefined ? {} : { memoryMaxMb };
@@ -385,7 +389,7 @@ function buildRecord(registration: Registration): WorkerRecord {
   try {
     const settings = completeSettings({ connect: '', ...known, ...memory });
     const record = workerRecord(settings, { handlers, startedAt: Date.now(), phase: 'draining' });
-    return { ...record, host, pid };
+    return { ...record, host, pid, ...(encryption && { encryption }) };
   } catch (error) {
     if (error instanceof WorkerOptionsError) throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
     throw error;

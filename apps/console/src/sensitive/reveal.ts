@@ -1,5 +1,10 @@
 /* Decides whether a response has real values or masks. Every route that shows a value of a task goes through here. */
+
+import { ignoreCodes } from '@reeve/base';
 import type { FollowedEvent, ScheduleReport, TaskReport } from '@reeve/sdk';
+import { decryptRecord, type Keys } from '@reeve/sdk/encryption';
+import { getSession } from '@reeve/sdk/following';
+import type { TaskSpec } from '@reeve/tasks';
 import { containsMask, MASK } from '@reeve/tasks';
 import * as z from 'zod';
 import { ApiError } from '../api/api-error.ts';
@@ -58,11 +63,49 @@ export async function showView<View extends object>(
   report: TaskReport,
   { real, mask }: ViewOptions<View>,
 ): Promise<Marked<View>> {
+  const keys = await findRevealedKeys(context, report.spec);
+  const decrypted = keys === undefined ? real : await decryptRecord(keys, real, 'keep');
   const masked = await maskView(context, report, mask);
-  if (masked === undefined) return real;
-  if (!wantsRealValues(context, report.spec.queue)) return { ...masked, masked: true };
+  if (masked === undefined && decrypted === real) return describeForPage(context, report.spec, real);
+  if (masked !== undefined && !wantsRealValues(context, report.spec.queue)) return { ...masked, masked: true };
   await auditReveal(context, 'task', report.taskId);
-  return real;
+  return decrypted === real ? describeForPage(context, report.spec, real) : decrypted;
+}
+
+type KeyedSpec = Pick<TaskSpec, 'queue' | 'encryptionKeyId'>;
+
+/** Returns the console's keys if the task is encrypted, and they include its key. */
+export async function findKeys(
+  { state }: Pick<ViewContext, 'state'>,
+  { encryptionKeyId }: KeyedSpec,
+): Promise<Keys | undefined> {
+  const { keyring } = getSession(state.reeve).connection;
+  if (encryptionKeyId === undefined || keyring === undefined) return undefined;
+  const cipher = await keyring.get(encryptionKeyId).catch(ignoreCodes('encryption_key_missing'));
+  return cipher && keyring.pin(cipher);
+}
+
+/** Like `findKeys`, for a caller that may see the plaintext. Any other gets the ciphertext, for which it may have the key. */
+export async function findRevealedKeys(context: ViewContext, spec: KeyedSpec): Promise<Keys | undefined> {
+  return spec.encryptionKeyId !== undefined && wantsRealValues(context, spec.queue)
+    ? findKeys(context, spec)
+    : undefined;
+}
+
+/** Whether the caller only displays texts, so that the name of a key serves it better than ciphertext. */
+export function isPage({ query }: ViewContext): boolean {
+  return query.masked === true || query.view !== undefined;
+}
+
+/** The mark tells a page that there is something to reveal. */
+async function describeForPage<View extends object>(
+  context: ViewContext,
+  spec: KeyedSpec,
+  view: View,
+): Promise<Marked<View>> {
+  if (spec.encryptionKeyId === undefined || !isPage(context)) return view;
+  const described = await decryptRecord(undefined, view, 'keep');
+  return (await findKeys(context, spec)) === undefined ? described : { ...described, masked: true };
 }
 
 /** Returns a task as the caller may see it. */
@@ -84,9 +127,11 @@ export async function showSchedules(
 export async function showSchedule(context: ViewContext, report: ScheduleReport): Promise<object> {
   await context.state.sensitive.current();
   const [masked = report] = await maskSchedules(context, [report]);
-  if (masked === report || !wantsRealValues(context, report.task.queue)) return redactSchedule(context.caller, masked);
+  const keys = await findRevealedKeys(context, report.task);
+  if (keys === undefined && (masked === report || !wantsRealValues(context, report.task.queue)))
+    return redactSchedule(context.caller, await describeForPage(context, report.task, masked));
   await auditReveal(context, 'schedule', report.name);
-  return redactSchedule(context.caller, report);
+  return redactSchedule(context.caller, keys === undefined ? report : await decryptRecord(keys, report, 'keep'));
 }
 
 export async function maskSchedules(
@@ -101,6 +146,19 @@ export async function maskSchedules(
     const masked = masker.maskSchedule(report);
     return masker.changes === 0 ? report : { ...masked, masked: true };
   });
+}
+
+/** Decrypts the events of a task, after `audit`. Without keys, it passes them on. */
+export async function* revealEvents(
+  batches: AsyncIterable<readonly FollowedEvent[]>,
+  keys: Keys | undefined,
+  audit: () => Promise<void>,
+): AsyncGenerator<readonly FollowedEvent[], void> {
+  for await (const batch of batches) {
+    const decrypted = keys === undefined ? batch : await decryptRecord(keys, batch, 'keep');
+    if (decrypted !== batch) await audit();
+    yield decrypted;
+  }
 }
 
 interface EventOptions extends Pick<ReadContext, 'state'>, Pick<TaskReport, 'spec'> {

@@ -1,5 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
+import { decryptRecord, type Keys } from '@reeve/sdk/encryption';
 import type { AttemptLogs, LogPiece } from './attempt-logs.ts';
 import { type LogLayout, locateLog, type Segment, type StoredTail } from './log-layout.ts';
 
@@ -26,6 +27,8 @@ export interface LogReadOptions {
   readonly signal: AbortSignal;
   /** Waits between polls. */
   readonly wait?: (ms: number) => Promise<void>;
+  /** Decrypts the log of an encrypted task, or names the missing key. Offsets then count the bytes of the result. */
+  readonly decrypt?: { readonly keys: Keys | undefined } | undefined;
 }
 
 export interface LogSources {
@@ -45,11 +48,13 @@ export async function* streamAttemptLog(
 ): AsyncGenerator<LogPart, TaskReport | undefined> {
   const { attempt, until, signal } = options;
   const wait = options.wait ?? ((ms) => sleep(ms, { signal }).catch(() => undefined));
-  const cursor = new LogCursor(sources, options);
+  let cursor: Pick<LogCursor, 'advance'> | undefined;
   while (!signal.aborted) {
     // Read the state first: if the attempt is over by now, the following log read is complete.
     const report = await sources.task.describe();
     const layout = locateLog(report, attempt);
+    const isDecrypted = options.decrypt !== undefined && report.spec.encryptionKeyId !== undefined;
+    cursor ??= isDecrypted ? new DecryptingCursor(sources, options) : new LogCursor(sources, options);
     yield* cursor.advance(report, layout);
     if (layout.state === 'over' || until === 'so far') return report;
     await wait(POLL_MS[layout.state]);
@@ -147,4 +152,50 @@ function measureOverlap(before: Buffer, after: Buffer): number {
   let length = Math.min(before.length, after.length);
   while (length > 0 && before.compare(after, 0, length, before.length - length) !== 0) length -= 1;
   return length;
+}
+
+/** Reads an encrypted log from its start, because an offset in the plaintext says nothing about the ciphertext. */
+class DecryptingCursor {
+  readonly #cursor: LogCursor;
+  readonly #keys: Keys | undefined;
+  /** The first byte to return. A negative offset counts from the end of the first read. */
+  #from: number;
+  #total = 0;
+  /** The start of a line whose end has not been read. */
+  #partial = '';
+  /** Whether a gap may have cut the start of the next line. */
+  #isCut = false;
+
+  constructor(sources: LogSources, options: LogReadOptions) {
+    this.#cursor = new LogCursor(sources, { ...options, from: 0 });
+    this.#keys = options.decrypt?.keys;
+    this.#from = options.from ?? 0;
+  }
+
+  async *advance(report: TaskReport, layout: LogLayout): AsyncGenerator<LogPart> {
+    const parts: LogPart[] = [];
+    for await (const part of this.#cursor.advance(report, layout)) parts.push(await this.#decrypt(part));
+    if (this.#from < 0) this.#from = Math.max(0, this.#total + this.#from);
+    for (const part of parts) {
+      if (part.kind !== 'text') yield part;
+      else if (part.from + part.bytes.length >= Math.min(this.#from, this.#total)) {
+        const skipped = Math.min(part.bytes.length, Math.max(0, this.#from - part.from));
+        yield { kind: 'text', from: part.from + skipped, bytes: part.bytes.subarray(skipped), total: this.#total };
+      }
+    }
+  }
+
+  async #decrypt(part: LogPart): Promise<LogPart> {
+    if (part.kind !== 'text') {
+      [this.#partial, this.#isCut] = ['', true];
+      return part;
+    }
+    const text = this.#partial + part.bytes.toString();
+    const end = text.lastIndexOf('\n') + 1;
+    const start = this.#isCut && !text.startsWith('[') ? text.indexOf('\n') + 1 : 0;
+    [this.#partial, this.#isCut] = [text.slice(end), this.#isCut && end === 0];
+    const bytes = Buffer.from((await decryptRecord(this.#keys, { log: text.slice(start, end) }, 'keep')).log);
+    this.#total += bytes.length;
+    return { kind: 'text', from: this.#total - bytes.length, bytes, total: this.#total };
+  }
 }

@@ -3,6 +3,7 @@ import type { Coordination, ReadResult } from '@reeve/client';
 import type { ArchivedStep, ArchivedTries } from '@reeve/task-index';
 import { existAll, readAll, readJournal, runNumber, toSpecResult } from '@reeve/task-store';
 import { decodeStatus, type JournalEntry, type Layout, RecordError, type TaskId, type TaskStatus } from '@reeve/tasks';
+import { cutText } from '@reeve/tasks/encrypted';
 import { isStepEntry } from '@reeve/tasks/journal';
 import type { NewRun } from '../database/rows.ts';
 import { HistoryError } from '../history-error.ts';
@@ -175,6 +176,6 @@ function toStep({
     ...(release !== undefined && { release }),
     ...(signals && { signals }),
     ...(signal && { signal: { name: signal.name } }),
-    ...(error && { message: error.message.slice(0, STEP_MESSAGE_MAX) }),
+    ...(error && { message: cutText(error.message, STEP_MESSAGE_MAX) }),
   };
 }

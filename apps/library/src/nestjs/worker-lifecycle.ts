@@ -71,14 +71,14 @@ class WorkerLifecycle implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   async #start(queue: string, { handlers, settings }: DiscoveredQueue): Promise<void> {
-    const { connect, root, namespace, auth, tls, logger = createNestLogger(), worker } = this.#options;
+    const { connect, root, namespace, auth, tls, encryption, logger = createNestLogger(), worker } = this.#options;
     const { middleware, onError, ...shared } = worker || {};
     const definition = defineWorker({
       handlers: [...handlers.values()].map(({ handler }) => handler),
       middleware,
       onError,
     });
-    const connection = { connect, root, namespace, auth, tls, logger };
+    const connection = { connect, root, namespace, auth, tls, encryption, logger };
     // Nest handles the signals.
     this.#workers.set(
       queue,

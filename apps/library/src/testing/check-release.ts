@@ -5,10 +5,21 @@ import { quoteValue, requireKnownOptions, requireSignal } from '@reeve/sdk/in-ha
 /** The options of `checkRelease()`. Those of the connection have the same defaults as in `connect()`. */
 export interface CheckReleaseOptions
   extends ReleaseSelection,
-    Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls'> {}
+    Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'encryption'> {}
 
 const LISTS = ['handlers', 'queues', 'only', 'ignore'] as const;
-const OPTIONS = [...LISTS, 'replayTimeoutMs', 'signal', 'onProgress', 'connect', 'root', 'namespace', 'auth', 'tls'];
+const OPTIONS = [
+  ...LISTS,
+  'replayTimeoutMs',
+  'signal',
+  'onProgress',
+  'connect',
+  'root',
+  'namespace',
+  'auth',
+  'tls',
+  'encryption',
+];
 const advice = "Example: checkRelease({ handlers: ['./handlers.ts'], queues: ['billing'] }).";
 
 /**

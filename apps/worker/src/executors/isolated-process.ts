@@ -179,7 +179,7 @@ export class IsolatedProcess extends HandlerProcess {
       return this.failKilled(spec, error, startedAt);
     }
     options.logger.warn(
-      { event: 'attempt_restarted', taskId: spec.taskId, reason: error.message },
+      { event: 'attempt_restarted', taskId: spec.taskId, reason: spec.cipher ? error.code : error.message },
       'an earlier task may have broken the runner process; restarting the attempt in a new one',
     );
     host.returned([spec]);

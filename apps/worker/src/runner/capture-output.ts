@@ -11,7 +11,8 @@ export function captureOutput(currentAttempt: () => RunningAttempt | undefined):
     stream.write = (chunk, ...rest) => {
       const attempt = currentAttempt();
       if (attempt !== undefined && !attempt.ended) attempt.output.write(name, decodeChunk(chunk));
-      return write(chunk, ...rest);
+      // The worker logs the output of this process as plaintext. An empty write still calls the callback.
+      return write(attempt?.message.isEncrypted ? '' : chunk, ...rest);
     };
   }
 }

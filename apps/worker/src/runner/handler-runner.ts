@@ -39,6 +39,7 @@ export abstract class HandlerRunner {
   protected readonly running = new Map<number, RunningAttempt>();
   readonly #recycling: RecyclePolicy;
   readonly #uncaught: UncaughtErrors;
+  #hasRunEncrypted = false;
   /** The process exits as soon as no attempt is running. */
   #isRetiring = false;
   /** `onStop` has begun. The worker requeues the attempts that it has sent meanwhile when the process exits. */
@@ -89,6 +90,7 @@ export abstract class HandlerRunner {
   }
 
   protected createAttempt(message: RunMessage): RunningAttempt {
+    this.#hasRunEncrypted ||= message.isEncrypted === true;
     const { reporter, settings } = this.options;
     const attempt: RunningAttempt = new RunningAttempt(message, {
       graceMs: settings.graceMs,
@@ -141,7 +143,11 @@ export abstract class HandlerRunner {
     this.#isRetiring = true;
   }
 
-  protected logUncaught(owner: RunningAttempt | undefined, message: string): void {
+  protected logUncaught(owner: RunningAttempt | undefined, text: string): void {
+    // The error may quote a value of an encrypted task, so the worker's log gets only its stack frames.
+    const message = this.#hasRunEncrypted
+      ? ['[withheld]', ...(text.match(/^ {4}at .*:\d+:\d+\)?$/gm) ?? [])].join('\n')
+      : text;
     this.options.reporter.report({ kind: 'uncaught', message, ...(owner && { taskId: owner.taskId }) });
   }
 

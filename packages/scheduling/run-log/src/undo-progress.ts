@@ -1,5 +1,7 @@
 /** Decides when a durable task undoes its steps, and when it is done with that. */
+
 import type { Cut, JournalEntry, TaskError, TaskId } from '@reeve/tasks';
+import { cutText } from '@reeve/tasks';
 import {
   describeStep,
   formatNames,
@@ -115,7 +117,7 @@ export function continueUndo(
     .map(({ name, error: reason }) => ({ step: parseUndoName(name) ?? name, reason }));
   const [first, ...others] = [...failed, ...left.map(({ name }) => ({ step: name, reason: error }))];
   if (first === undefined) return { kind: 'finish', failure };
-  const reason = first.reason === undefined ? '' : `: ${first.reason.message.slice(0, MESSAGE_CHARACTERS_MAX)}`;
+  const reason = first.reason === undefined ? '' : `: ${cutText(first.reason.message, MESSAGE_CHARACTERS_MAX)}`;
   const lead = `${toClause(failure.error.message)}; the undo of ${describeStep(first.step)} did not complete${reason}`;
   const more = others.map(({ step }) => describeStep(step));
   const message = more.length === 0 ? lead : `${toClause(lead)}; nor did that of ${formatNames(more)}`;

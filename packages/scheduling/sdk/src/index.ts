@@ -48,6 +48,7 @@ export type {
 } from './admin/tasks.ts';
 export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
+export type { EncryptionKey, EncryptionOptions } from './encryption/keyring.ts';
 export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';

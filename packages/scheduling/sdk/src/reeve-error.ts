@@ -65,6 +65,12 @@ export type ReeveErrorCode =
   | 'blob_store_unavailable'
   /** The data of a large value is lost or corrupt. */
   | 'blob_missing'
+  /** This process lacks the key of a value, or cannot load it. */
+  | 'encryption_key_missing'
+  /** The payload of a signal is not encrypted with the key of its task. */
+  | 'encryption_key_mismatch'
+  /** The key has the right id but another content, or the value is damaged. */
+  | 'decryption_failed'
   /** The operation timed out. */
   | 'deadline_exceeded'
   /** The caller aborted the operation. */
@@ -80,6 +86,8 @@ export interface ReeveFacts {
   readonly taskId?: TaskId;
   /** For `task_unknown`: the id is that of an outbox row, which has joined this task. */
   readonly joinedTaskId?: TaskId;
+  /** The encryption key that the call needs. */
+  readonly encryptionKeyId?: string;
   /** The final status of the task, if relevant. */
   readonly status?: TaskStatus;
   /** For `invalid_task` in a bulk submit, the position of the request, from 0. */

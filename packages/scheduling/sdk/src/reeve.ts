@@ -14,6 +14,9 @@ import { recordTarget, resolveNamespace, resolveTarget } from './connection/conn
 import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession, type ReeveSession } from './connection/session-access.ts';
 import { shareSession } from './connection/shared-sessions.ts';
+import type { EncryptionOptions } from './encryption/keyring.ts';
+import { openKeyring } from './encryption/node-cipher.ts';
+import { decryptPage } from './encryption/tasks.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
 import type { HandlerInput, HandlerReference, HandlerResult } from './handlers/handler-reference.ts';
@@ -82,6 +85,8 @@ export interface ConnectOptions {
   readonly logger?: Logger | undefined;
   /** Wraps every task and workflow that this connection submits. The first function is the outermost. */
   readonly middleware?: readonly SubmitMiddleware[] | undefined;
+  /** The keys that encrypt and decrypt tasks. Default: `REEVE_ENCRYPTION_KEY_FILE` and `REEVE_ENCRYPTION_KEY_ID`. */
+  readonly encryption?: EncryptionOptions | undefined;
 }
 
 const CONNECT_OPTIONS = Object.keys({
@@ -94,6 +99,7 @@ const CONNECT_OPTIONS = Object.keys({
   tls: true,
   logger: true,
   middleware: true,
+  encryption: true,
 } satisfies Record<keyof ConnectOptions, true>);
 
 /** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
@@ -304,8 +310,9 @@ export class Reeve {
     return this.#list(listWithArchived, options);
   }
 
-  #list(read: typeof listLive, { signal, timeoutMs, limit, before, ...filter }: ListOptions & CallOptions) {
-    return read(this.#session, { filter: toIndexFilter(filter), limit, before }, { signal, timeoutMs });
+  async #list(read: typeof listLive, { signal, timeoutMs, limit, before, ...filter }: ListOptions & CallOptions) {
+    const page = await read(this.#session, { filter: toIndexFilter(filter), limit, before }, { signal, timeoutMs });
+    return decryptPage(this.#connection, page);
   }
 
   /** Also reports published states: the current ones of `taskIds`, and then each new one that it sees. */
@@ -454,8 +461,10 @@ async function openReeve(options: ConnectOptions): Promise<Reeve> {
     connect: servers,
     root: layout.root,
     tls,
+    keyring: openKeyring(options.encryption),
     timeoutMs,
   });
+  connection.decrypts = true;
   const namespace = resolveNamespace(options);
   await connection.open();
   await requireNamespace(connection, layout, namespace);

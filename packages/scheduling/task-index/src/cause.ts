@@ -1,4 +1,5 @@
 import type { TaskError } from '@reeve/tasks';
+import { hideTextTokens } from '@reeve/tasks';
 
 /** A normalized error that groups similar task failures. */
 export interface Cause {
@@ -53,7 +54,7 @@ export function asWorded(cause: Cause, { message }: Pick<TaskError, 'message'>):
 
 function firstLine(message: string): string {
   // Only the start of a huge message is scanned.
-  const [line = ''] = message
+  const [line = ''] = hideTextTokens(message)
     .slice(0, 4 * MESSAGE_MAX)
     .trim()
     .split('\n');

@@ -1,4 +1,4 @@
-import { maskValue, type TaskMasks, type TaskSpec } from '@reeve/tasks';
+import { isEncrypted, maskValue, type TaskMasks, type TaskSpec } from '@reeve/tasks';
 
 /** Number of characters of each payload that are searchable. */
 export const PAYLOAD_TEXT_MAX = 1_024;
@@ -21,7 +21,7 @@ export function searchable(text: string): string {
 
 /** Appends a value's words up to `room` characters. Returns the room left. */
 function addWords(words: string[], value: unknown, room: number): number {
-  if (value === null || value === undefined || room <= 0) return room;
+  if (value === null || value === undefined || room <= 0 || isEncrypted(value)) return room;
   if (typeof value !== 'object') {
     const text = String(value).slice(0, room);
     words.push(text);

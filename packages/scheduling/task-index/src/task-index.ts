@@ -1,6 +1,7 @@
 import {
   BUCKETS,
   buckets,
+  hideTextTokens,
   type RetryRecord,
   type SensitiveHandlers,
   type TaskError,
@@ -406,7 +407,7 @@ export class TaskIndex {
     const isMasked = this.rows.sensitive !== undefined && code !== 'spec_invalid' && this.#isMasked(row);
     if (isMasked !== undefined) return this.rows.causeOf({ code, message }, { isMasked });
     if (this.#heldErrors.size < HELD_ERRORS_MAX)
-      this.#heldErrors.set(this.rows.idOf(row), { code, message: message.slice(0, HELD_MESSAGE_MAX) });
+      this.#heldErrors.set(this.rows.idOf(row), { code, message: hideTextTokens(message).slice(0, HELD_MESSAGE_MAX) });
     return this.rows.causeOf({ code, message }, { isMasked: true });
   }
 

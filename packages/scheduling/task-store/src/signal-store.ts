@@ -51,6 +51,7 @@ const ANY_VERSION = -1;
  * many audit entries wait for a primary. `fan_out`: it is a sharded task or a broadcast, which never waits for a signal.
  * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal.
  * `accepted`: the steps of the workflow wait only for these other signals.
+ * `taskKeyId`: the payload is not encrypted as the task is.
  * `steps_ended`: the steps that wait for this one are over. `renewed` also refuses an answer that has only the name of its wait.
  */
 export type SendResult =
@@ -63,6 +64,7 @@ export type SendResult =
   | 'steps_ended'
   | BareRefusal
   | { readonly accepted: readonly string[] }
+  | { readonly taskKeyId: string | undefined }
   | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true; readonly isReopened?: true };
 
 /** The sender of a signal, for the audit log. */
@@ -77,6 +79,8 @@ interface OutgoingSignal extends ReceivedSignal {
   readonly to?: Addressee | undefined;
   /** Any other task with the same id counts as unknown. */
   readonly submittedAt?: number | undefined;
+  /** The key that encrypts the payload. With `ofSender`, it may differ from that of the task. */
+  readonly encryption?: { readonly keyId: string; readonly ofSender?: boolean } | undefined;
 }
 
 /** The wait that an answer is for. */
@@ -187,7 +191,7 @@ export class SignalStore {
     sending: Sending,
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
-    const { id, sender, inbox, to: _, isBare, hasClock, submittedAt: wanted, ...signal } = sending;
+    const { id, sender, inbox, to: _, isBare, hasClock, submittedAt: wanted, encryption, ...signal } = sending;
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
@@ -216,6 +220,9 @@ export class SignalStore {
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
+    const hasPayload = signal.payload !== undefined || signal.payloadBlob !== undefined;
+    if (hasPayload && encryption?.keyId !== spec.encryptionKeyId && encryption?.ofSender !== true)
+      return { taskKeyId: spec.encryptionKeyId };
     const bareReceipts = isBare ? [toReceiptName([submittedAt, signal.name, run])] : [];
     if (bareReceipts.some((name) => children.includes(name))) return 'repeated';
     // The record of a workflow decides where the signal goes.

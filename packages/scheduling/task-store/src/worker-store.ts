@@ -22,6 +22,7 @@ import {
   type RecordResult,
   type Refusal,
   type Resumed,
+  type RetryRecord,
   type TaskId,
   type TaskProgress,
   type TaskSpec,
@@ -48,6 +49,8 @@ export interface AssignedTask {
   readonly spec: RecordResult<TaskSpec>;
   /** The checkpoint of an earlier attempt. */
   readonly checkpoint?: CheckpointRecord;
+  /** What earlier attempts have left. */
+  readonly retry?: RetryRecord;
   /** The history of earlier attempts. */
   readonly history?: readonly PastAttempt[];
   /** Absent in the first attempt of a run. */
@@ -482,6 +485,7 @@ function withLeftovers(
     progress: toTaskProgress(record),
     ...task,
     ...(checkpoint?.kind === 'found' && { checkpoint: checkpoint.value }),
+    ...(record && { retry: record }),
     ...(record?.history && { history: record.history }),
     ...(streams?.ok === true && { hasStreams: true }),
     ...(steps?.ok === true && { hasJournal: true }),

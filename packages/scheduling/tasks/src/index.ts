@@ -20,6 +20,7 @@ export * from './lifecycle/deadlines.ts';
 export * from './lifecycle/declared-options.ts';
 export * from './lifecycle/handler-defaults.ts';
 export * from './lifecycle/handler-failures.ts';
+export { buildKeyWait } from './lifecycle/key-wait.ts';
 export * from './lifecycle/resumptions.ts';
 export * from './lifecycle/retain.ts';
 export {
@@ -60,6 +61,7 @@ export * from './records/canceller.ts';
 export * from './records/codec.ts';
 export * from './records/counts.ts';
 export { DECLARED_FIELDS, type DeclaredOptions } from './records/declared-fields.ts';
+export { cutText, hideTextTokens, isEncrypted } from './records/encrypted.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';

@@ -8,6 +8,8 @@ import {
   streamAttemptLog,
 } from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
+import { type Keys, keepEncrypted } from '@reeve/sdk/encryption';
+import { getSession } from '@reeve/sdk/following';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { findRecordedAttempt, isSuspended, splitAttempts } from '@reeve/tasks/resumptions';
 import { CliError } from '../../cli-error.ts';
@@ -28,7 +30,8 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
   const { output, signal } = context;
   const taskId = taskIdOf(id);
   return withReeve(context, async (reeve) => {
-    const task = reeve.task(taskId);
+    // The offsets of a log refer to its stored tail.
+    const task = keepEncrypted(reeve).task(taskId);
     const initial = await task.describe({ signal });
     const started = splitAttempts(initial).attempts;
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
@@ -37,7 +40,8 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
       token: () => fleetToken(context),
       ...clientTls(context.settings.tls),
     };
-    const log = new TaskLogView(context, {
+    const { keyring } = getSession(reeve).connection;
+    const log = new TaskLogView(context, keyring, {
       task,
       logs: new AttemptLogs(access, taskId),
       archive: (report, attempt) => readArchivedLog(reeve, { report, attempt }, signal),
@@ -55,9 +59,11 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
 class TaskLogView {
   readonly #context: Context;
   readonly #sources: LogSources;
+  readonly #keys: Keys | undefined;
   readonly #printer: LogPrinter;
 
-  constructor(context: Context, sources: LogSources) {
+  constructor(context: Context, keys: Keys | undefined, sources: LogSources) {
+    this.#keys = keys;
     this.#context = context;
     this.#sources = sources;
     this.#printer = new LogPrinter(context.output, sources.task.taskId);
@@ -65,7 +71,12 @@ class TaskLogView {
 
   /** Prints the log of an attempt. Returns the task report from before the last read, or undefined if interrupted. */
   async show(attempt: number, until: 'so far' | 'to its end'): Promise<TaskReport | undefined> {
-    const parts = streamAttemptLog(this.#sources, { attempt, until, signal: this.#context.signal });
+    const parts = streamAttemptLog(this.#sources, {
+      attempt,
+      until,
+      decrypt: { keys: this.#keys },
+      signal: this.#context.signal,
+    });
     for (;;) {
       const next = await parts.next();
       if (next.done !== true) {

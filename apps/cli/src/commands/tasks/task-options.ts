@@ -42,6 +42,7 @@ export interface RawTaskOptions extends RawUnique, RawDebounce {
   readonly parallel?: number;
   readonly tag?: Pairs;
   readonly sensitive?: readonly string[];
+  readonly encryptionKeyId?: string;
   readonly retain?: Retain;
   readonly notify?: string;
   readonly retryOf?: string;
@@ -184,6 +185,10 @@ const TASK_FLAGS = {
       (path, before: readonly string[] = []) => [...before, path],
     ),
     value: (raw) => raw.sensitive,
+  },
+  encryptionKeyId: {
+    flags: flag('--encryption-key-id <id>', 'Key that encrypts the task (default: $REEVE_ENCRYPTION_KEY_ID)'),
+    value: (raw) => raw.encryptionKeyId,
   },
   retain: { flags: () => [retainOption()], value: (raw) => raw.retain },
   notify: {

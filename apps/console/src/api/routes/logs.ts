@@ -1,13 +1,21 @@
 import { randomBytes } from 'node:crypto';
 import { sleep } from '@reeve/base/timers';
 import type { TaskReport } from '@reeve/sdk';
+import type { Keys } from '@reeve/sdk/encryption';
 import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
 import { findTextHider } from '../../auth/foreign-errors.ts';
 import { findMasks } from '../../sensitive/open-masker.ts';
-import { auditReveal, maskedField, wantsRealValues } from '../../sensitive/reveal.ts';
+import {
+  auditReveal,
+  findKeys,
+  findRevealedKeys,
+  isPage,
+  maskedField,
+  wantsRealValues,
+} from '../../sensitive/reveal.ts';
 import { readArchivedLog } from '../../task-logs/archived-log.ts';
 import { AttemptLogs } from '../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';
@@ -58,9 +66,12 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       const started = splitAttempts(report).attempts;
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const admit = guardLog(context, report);
+      const keys = await findRevealedKeys(context, report.spec);
+      const canReveal = context.query.masked === true && (await findKeys(context, report.spec)) !== undefined;
+      const admit = guardLog(context, report, { isEncrypted: keys !== undefined || canReveal });
       await admit();
-      const parts = readOutput(context, { attempt, from, admit });
+      const decrypt = keys !== undefined || isPage(context) ? { keys } : undefined;
+      const parts = readOutput(context, { attempt, from, admit, decrypt });
       const headers = { 'x-log-attempt': attempt, 'x-log-state': locateLog(report, attempt).state };
       // Send the headers of a followed log without waiting for the first output.
       if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
@@ -79,12 +90,16 @@ function follows({ query: { follow } }: LogRequest): boolean {
 }
 
 /** Returns the check before each part of a log, because paths may be declared while it is followed. It throws `not_allowed` or `log_masked`. */
-function guardLog(context: LogRequest, report: TaskReport): () => Promise<void> {
+function guardLog(
+  context: LogRequest,
+  report: TaskReport,
+  { isEncrypted }: { readonly isEncrypted: boolean },
+): () => Promise<void> {
   let isRevealed = false;
   return async () => {
     if ((await findTextHider(context, report)) !== undefined)
       throw new ApiError({ code: 'not_allowed' }, 'This log may quote a task in a queue that you cannot access.');
-    if (isRevealed || (await findMasks(context, report)) === undefined) return;
+    if (isRevealed || (!isEncrypted && (await findMasks(context, report)) === undefined)) return;
     if (!wantsRealValues(context, report.spec.queue)) {
       const advice = 'Reveal it with the "reveal" right.';
       // A caller that asks for masks has attempted nothing forbidden.
@@ -128,6 +143,7 @@ function noSuchAttempt(started: number): ApiError {
 }
 
 interface OutputOptions {
+  readonly decrypt: { readonly keys: Keys | undefined } | undefined;
   readonly attempt: number;
   readonly from: number | undefined;
   readonly admit: () => Promise<void>;
@@ -136,7 +152,7 @@ interface OutputOptions {
 /** Yields the output attempt by attempt. */
 async function* readOutput(
   context: LogRequest,
-  { attempt: first, from, admit }: OutputOptions,
+  { attempt: first, from, admit, decrypt }: OutputOptions,
 ): AsyncGenerator<LogText, void> {
   const { query: wanted, signal, whileWaiting } = context;
   const wait = (ms: number) =>
@@ -149,7 +165,10 @@ async function* readOutput(
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first ? (from ?? 0) : 0;
     const until = follows(context) ? 'to its end' : 'so far';
-    const report = yield* onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, from: start }), admit);
+    const report = yield* onlyText(
+      streamAttemptLog(sources, { attempt, until, signal, wait, decrypt, from: start }),
+      admit,
+    );
     const isFinished = report?.status !== undefined && attempt >= splitAttempts(report).attempts;
     if (report === undefined || !follows(context) || isFinished || wanted.attempt !== undefined) return;
   }

@@ -1,3 +1,4 @@
+import { hasCiphertext } from '@reeve/sdk/encryption';
 import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { toSignalSender } from '../../audit/audit.ts';
@@ -31,7 +32,8 @@ export const TASK_STEP_ROUTES: readonly ApiRoute[] = [
       const found = await readRequestedSteps(context);
       const isEmpty = found.entries.length + found.signals.length === 0;
       const isUnrestricted = caller.queues === undefined && typeof caller.rights.payloads !== 'object';
-      if (isUnrestricted && (isEmpty || isKnownPlain(state, parseTaskId(params.id)))) return redactSteps(caller, found);
+      const isPlain = isEmpty || (isKnownPlain(state, parseTaskId(params.id)) && !hasCiphertext(found));
+      if (isUnrestricted && isPlain) return redactSteps(caller, found);
       const report = await readRequestedTask(context);
       const steps = (await findTextHider(context, report))?.maskStepTexts(found) ?? found;
       const shown = await showView(context, report, { real: steps, mask: (masker) => masker.maskSteps(steps) });

@@ -3,7 +3,15 @@ import type { FollowedEvent } from '@reeve/sdk';
 import { createStreamResponse, type SubmittedTask } from '@reeve/sdk/following';
 import { isStreamName, STREAM_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
-import { auditReveal, maskEvents, maskedError, maskedField, wantsRealValues } from '../../sensitive/reveal.ts';
+import {
+  auditReveal,
+  findRevealedKeys,
+  maskEvents,
+  maskedError,
+  maskedField,
+  revealEvents,
+  wantsRealValues,
+} from '../../sensitive/reveal.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../schemas/stream-query.ts';
 import { readRequestedTask } from '../tasks/requested-task.ts';
@@ -47,11 +55,15 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
     const task = state.reeve.task(taskId) as SubmittedTask;
     const isOn = (flag = 'false') => flag !== 'false';
     let auditing: Promise<void> | undefined;
+    const audit = () => {
+      auditing ??= auditReveal(context, 'task', taskId);
+      return auditing;
+    };
+    const keys = await findRevealedKeys(context, spec);
     const choose = async (masked: FollowedEvent, real: FollowedEvent) => {
       if (query.masked || (isOn(query.maskPaths) && real.type !== 'chunk')) return masked;
       if (!wantsRealValues(context, spec.queue)) throw maskedError(context, 'stream', taskId);
-      auditing ??= auditReveal(context, 'task', taskId);
-      await auditing;
+      await audit();
       return real;
     };
     const { after, name } = query;
@@ -63,7 +75,11 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       whileWaiting(async (stopping) => {
         const until = { ...options, signal: AbortSignal.any([signal, stopping]) };
         resolve(
-          createStreamResponse((given) => maskEvents(task.readEvents(given), { state, spec, choose }), request, until),
+          createStreamResponse(
+            (given) => maskEvents(revealEvents(task.readEvents(given), keys, audit), { state, spec, choose }),
+            request,
+            until,
+          ),
         );
         if (!signal.aborted) await new Promise<void>((left) => onAbort(signal, left));
       }).catch(reject);

@@ -73,7 +73,7 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
       );
       const visible = [...live, ...runs].filter(({ spec }) => caller.queues?.includes(spec.queue) ?? true);
       const sensitive = await state.sensitive.current();
-      const previews = visible.map(({ taskId, spec }) => [taskId, previewWork(spec.work, sensitive.findMasks(spec))]);
+      const previews = visible.map(({ taskId, spec }) => [taskId, previewWork(spec, sensitive.findMasks(spec))]);
       return { previews: Object.fromEntries(previews) };
     },
   }),

@@ -185,6 +185,7 @@ async function authorizeCorrection(
   await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
   // A corrected definition could pass the sensitive input and results to any handler, so it needs the "reveal" right
   // too.
-  if ((await findMasks(context, task)) !== undefined) requireRight(context.caller, 'reveal', queue);
+  if (task.spec.encryptionKeyId !== undefined || (await findMasks(context, task)) !== undefined)
+    requireRight(context.caller, 'reveal', queue);
   return workflow;
 }

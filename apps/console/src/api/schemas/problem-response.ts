@@ -9,6 +9,7 @@ export const problemDetails = z
     detail: z.string(),
     code: z.string().describe('Stable error code for programs.'),
     advice: z.string().optional().describe('Suggested fix.'),
+    encryptionKeyId: z.string().optional().describe('The encryption key that the request needs.'),
     inPlace: z.array(plannedCall).optional().describe('For `retry_refused`: up to 100 calls whose work is in the way.'),
   })
   .meta({ id: 'Problem', description: 'An error in the format of RFC 9457.' });

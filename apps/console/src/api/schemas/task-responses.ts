@@ -225,6 +225,7 @@ const taskSpec = z
     pinnedTo: z.string().optional().describe('Release whose workers alone run it.'),
     tags: labels.optional(),
     sensitive: z.array(z.string()).optional().describe('The sensitive paths that it was submitted with.'),
+    encryptionKeyId: z.string().optional().describe('The key that encrypts its values, errors and logs.'),
     parent: taskId.optional(),
     childKey,
   })

@@ -1,10 +1,16 @@
 import { isRecord } from '@reeve/base';
-import { MASK, maskValue, readInput, type TaskMasks, type Work } from '@reeve/tasks';
+import type { TaskSpec } from '@reeve/tasks';
+import { MASK, maskValue, readInput, type TaskMasks } from '@reeve/tasks';
+import { describeEncrypted } from '@reeve/tasks/encrypted';
 
 const PREVIEW_MAX = 160;
 
 /** Summarizes a task's input in one line: its payload, a workflow's input, or a command line. */
-export function previewWork(work: Work, masks?: TaskMasks): string {
+export function previewWork(
+  { work, encryptionKeyId }: Pick<TaskSpec, 'work' | 'encryptionKeyId'>,
+  masks?: TaskMasks,
+): string {
+  if (encryptionKeyId !== undefined) return describeEncrypted(encryptionKeyId);
   if (work.kind === 'command') return truncate(work.shell ?? work.argv.join(' '));
   if (work.payloadBlob !== undefined) return masks === undefined ? `${work.payloadBlob.preview}…` : MASK;
   const input = readInput({ ...work, payload: maskValue(work.payload, masks?.payload ?? []) });

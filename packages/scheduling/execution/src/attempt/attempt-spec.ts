@@ -1,3 +1,4 @@
+import type { NodeCipher } from '@reeve/sdk/encryption';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { BlobReference, Devices, RecordedPayload, TaskId, TaskSpec, Work } from '@reeve/tasks';
 import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
@@ -32,6 +33,9 @@ export interface AttemptSpec {
   /** The devices that it holds until its executor reports the result. The pool sets them before it starts. */
   devices?: Devices | undefined;
   readonly sensitive?: TaskSpec['sensitive'] | undefined;
+  readonly encryptionKeyId?: string | undefined;
+  /** Set for an encrypted task once `work` and `checkpoint` are decrypted. Never for an HTTP worker, which has its own. */
+  cipher?: NodeCipher | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;
   readonly tags?: TaskSpec['tags'] | undefined;
   readonly fairnessKey?: string | undefined;
@@ -108,5 +112,6 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     deferrals: spec.deferrals,
     hasStreams: spec.hasStreams,
     hasJournal: spec.hasJournal,
+    isEncrypted: spec.encryptionKeyId === undefined ? undefined : true,
   };
 }

@@ -1,5 +1,6 @@
 import { types } from 'node:util';
 import { measureJson } from '@reeve/base';
+import { cutText, hasTextToken } from '@reeve/tasks/encrypted';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -132,6 +133,8 @@ function shrink(value: unknown, bytesMax: number): unknown {
 
 /** Cuts a text so that it takes at most `bytesMax` as JSON, which must leave room for the quotes and the ellipsis. */
 export function clipJsonText(text: string, bytesMax: number): string {
+  // The limit may be exceeded by the first token of an HTTP worker's text, which has only 100 characters.
+  if (hasTextToken(text) && measureJson(text) > bytesMax) return `${cutText(text, 1)}…`;
   let clipped = text;
   for (let bytes = measureJson(clipped); bytes > bytesMax; bytes = measureJson(clipped)) {
     const length = Math.floor((clipped.length * bytesMax) / bytes) - 2;

@@ -46,6 +46,8 @@ export interface RunMessage {
   readonly hasStreams?: boolean | undefined;
   /** Whether an earlier attempt ran it as a durable task. */
   readonly hasJournal?: boolean | undefined;
+  /** Its worker encrypts all that it reports, so no text of it may go to the worker's log or to a trace. */
+  readonly isEncrypted?: true | undefined;
 }
 
 /** Why a worker aborts a running attempt. Only a nested workflow gets `parent_failed`. */

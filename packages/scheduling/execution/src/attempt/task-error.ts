@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { inspect, types } from 'node:util';
 import type { RetryAfter } from '@reeve/sdk/handlers';
 import type { ErrorDetail, TaskError } from '@reeve/tasks';
+import { cutText } from '@reeve/tasks/encrypted';
 import { DEFERRAL_MS_MAX } from '@reeve/tasks/retry';
 
 // An error must fit into a znode, or the task could never finish. All lengths are in characters.
@@ -220,5 +221,6 @@ function withoutCallerFrames(stack: string): string {
 }
 
 function clip(text: string, max: number): string {
-  return text.length <= max ? text : `${text.slice(0, max)}…`;
+  const start = cutText(text, max);
+  return start === text ? text : `${start}…`;
 }

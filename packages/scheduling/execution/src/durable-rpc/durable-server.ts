@@ -3,6 +3,7 @@ import { retry } from '@reeve/base/async';
 import { isFinalBlobError, type JournalStore } from '@reeve/task-store';
 import {
   type Cancellation,
+  hideTextTokens,
   type JournalEntry,
   type ReceivedSignal,
   RecordError,
@@ -212,7 +213,7 @@ export class DurableServer {
     else this.#failures.delete(step);
     if (state !== 'pending' || error === undefined || failures <= known) return;
     const { taskId, logger } = this.#options;
-    const facts = { taskId, step, failures, code: error.cause?.code, reason: error.message, retryAt };
+    const facts = { taskId, step, failures, code: error.cause?.code, reason: hideTextTokens(error.message), retryAt };
     logger.warn({ event: 'step_retrying', ...facts }, 'a step failed and will be retried');
   }
 

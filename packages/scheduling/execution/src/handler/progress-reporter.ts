@@ -1,5 +1,6 @@
 import { setTimeout } from '@reeve/base/timers';
 import { quoteValue } from '@reeve/sdk/in-handler';
+import { hasTextToken } from '@reeve/tasks/encrypted';
 import { PROGRESS_NOTE_BYTES_MAX } from '@reeve/tasks/task';
 import type { HandlerMessage } from '../attempt/messages.ts';
 
@@ -7,6 +8,9 @@ import type { HandlerMessage } from '../attempt/messages.ts';
 const INTERVAL_MS = 250;
 /** A sum of fractions can end slightly outside the range. */
 const TOLERANCE = 1e-6;
+
+/** Two tokens with the longest key id. */
+const ENCRYPTED_NOTE_LENGTH_MAX = 420;
 
 export const PROGRESS_ADVICE = 'Pass a number from 0 to 1, such as 0.5 for 50%.';
 
@@ -61,6 +65,8 @@ export function clampFraction(fraction: number): number {
 
 /** Reduces a text to one line within the size limit of a note. */
 export function toProgressNote(text: string): string {
+  // An HTTP worker has cut an encrypted note itself.
+  if (hasTextToken(text)) return text.length <= ENCRYPTED_NOTE_LENGTH_MAX ? text : '';
   const line = text
     .slice(0, PROGRESS_NOTE_BYTES_MAX)
     .replaceAll(/[\p{Cc}\s]+/gu, ' ')

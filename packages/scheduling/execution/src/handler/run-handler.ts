@@ -72,10 +72,12 @@ function runInSpan(
   const { taskId, queue, attempt: nth, workerId, schedule, work, trace } = attempt.message;
   const handler = work.kind === 'handler' ? work.handler : '';
   const span = startAttempt(api, { taskId, queue, attempt: nth, workerId, handler, schedule: schedule?.name, trace });
-  attempt.onEnd = (result) =>
-    span.end(
-      result.kind === 'failed' && result.retry !== 'later' && result.retry !== 'resume' ? result.error : undefined,
-    );
+  attempt.onEnd = (result) => {
+    if (result.kind === 'succeeded' || result.retry === 'later' || result.retry === 'resume')
+      return span.end(undefined);
+    const { code } = result.error;
+    span.end(attempt.message.isEncrypted ? { code, message: code } : result.error);
+  };
   span.run(run);
 }
 

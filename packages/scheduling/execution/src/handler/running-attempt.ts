@@ -446,7 +446,7 @@ export class RunningAttempt {
   }
 
   #writeLog(record: LogRecord): void {
-    this.host.writeWorkerLog(record);
+    if (this.message.isEncrypted !== true) this.host.writeWorkerLog(record);
     const { level, fields, message } = record;
     if (this.ended || level === 'trace' || level === 'debug') return;
     this.output.write('log', `${JSON.stringify({ level, msg: message, ...fields })}\n`);

@@ -17,7 +17,7 @@ export interface WorkerErrorFacts {
 
 /** Options of `runWorker()`. Only `handlers` is required. */
 export interface ProgramWorkerOptions
-  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'logger'>,
+  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'encryption' | 'logger'>,
     Pick<WorkerParts, 'middleware' | 'onStart' | 'onStop'> {
   /** Handlers by name: plain functions, or the results of `handler()`. */
   readonly handlers: Readonly<Record<string, Handler | HandlerParts<unknown, unknown, unknown>['run']>>;

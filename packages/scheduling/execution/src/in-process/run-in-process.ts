@@ -7,6 +7,7 @@ import {
   resolveTarget,
   translateError,
 } from '@reeve/sdk/connecting';
+import { openKeyring } from '@reeve/sdk/encryption';
 import {
   type FailedAttempt,
   type HandlerFunction,
@@ -89,7 +90,8 @@ function resolveSettings(options: WorkerRunSettings): WorkerSettings {
   const known = Object.fromEntries(Object.entries(secured).filter(([, value]) => value !== undefined));
   const observed = onError === undefined ? logger : loggerWithErrorListener(logger, onError);
   try {
-    return completeSettings({ ...known, ...resolveTarget(options), concurrency, logger: observed });
+    const settings = completeSettings({ ...known, ...resolveTarget(options), concurrency, logger: observed });
+    return { ...settings, keyring: openKeyring(options.encryption) };
   } catch (error) {
     throw toArgumentError(error);
   }

@@ -15,6 +15,7 @@ const SETTINGS = [
   'namespace',
   'auth',
   'tls',
+  'encryption',
   'logger',
   'concurrency',
   'queues',

@@ -1,7 +1,10 @@
 import { chunk, type Deferred, deferred, messageOf } from '@reeve/base';
 import type { ClientTls, Coordination } from '@reeve/client';
+import { decryptRecord, type EncryptionOptions, type Keys, openKeyring } from '@reeve/sdk/encryption';
+import { ReeveError } from '@reeve/sdk/in-handler';
 import { BlobClient, BlobError, listFolders, readAll, toRecordResult } from '@reeve/task-store';
 import { decodeWorker, findEntryBlob, findPayloadBlob, findValue, Layout, type TaskId, withInput } from '@reeve/tasks';
+import { decryptEntry } from '../encryption/decrypt-inputs.ts';
 import { JournalValues } from '../values/journal-values.ts';
 import type { CheckedTask, ReadChild } from './checked-task.ts';
 import { ChildReader } from './child-reader.ts';
@@ -9,7 +12,7 @@ import type { ReleaseReport, ReleaseSelection } from './release-report.ts';
 import { type LoadedRelease, ReleaseScope } from './release-scope.ts';
 import { ReportBuilder } from './report-builder.ts';
 import { type StoredTask, type TaskHead, TaskReader, type UnreadTask } from './task-reader.ts';
-import { SEVERITIES, toUnchecked, toVerdict, type Verdict } from './verdict.ts';
+import { SEVERITIES, toUnchecked, toVerdict, type Verdict, withoutQuotes } from './verdict.ts';
 
 const TASKS_PER_READ = 200;
 const REPLAYS_MAX = 200;
@@ -27,6 +30,8 @@ export interface ReleaseRunner {
 }
 
 export interface CheckTasksOptions extends Omit<ReleaseSelection, 'handlers' | 'replayTimeoutMs'> {
+  /** Without its key, an encrypted task counts as unchecked. */
+  readonly encryption?: EncryptionOptions | undefined;
   readonly client: Coordination;
   readonly root: string | undefined;
   readonly tls?: ClientTls | undefined;
@@ -48,7 +53,8 @@ export async function checkTasks(options: CheckTasksOptions): Promise<ReleaseRep
   const { client, root, tls, runner } = options;
   const layout = new Layout(root);
   const blobs = new BlobClient({ run: (work) => work(client), layout, tls });
-  const children = new ChildReader({ client, layout, blobs });
+  const keys = openKeyring(options.encryption);
+  const children = new ChildReader({ client, layout, blobs, keys });
   const release = await runner.load((taskId) => children.read(taskId));
   // Sync first, because this server may lag behind the leader.
   await client.sync(layout.root || '/');
@@ -59,13 +65,14 @@ export async function checkTasks(options: CheckTasksOptions): Promise<ReleaseRep
   );
   const workers = records.flatMap((record) => findValue(toRecordResult('worker', record, decodeWorker)) ?? []);
   const scope = new ReleaseScope({ ...options, release, workers });
-  return new Scan({ ...options, reader: new TaskReader(client, layout), scope, blobs }).run();
+  return new Scan({ ...options, reader: new TaskReader(client, layout), scope, blobs, keys }).run();
 }
 
 interface ScanOptions extends CheckTasksOptions {
   readonly reader: TaskReader;
   readonly scope: ReleaseScope;
   readonly blobs: BlobClient;
+  readonly keys: Keys | undefined;
 }
 
 /** Reads the next tasks while the runner replays the last ones. */
@@ -163,20 +170,24 @@ class Scan {
   }
 
   async #replay(task: CheckedTask): Promise<Verdict> {
-    const { runner, blobs, signal = new AbortController().signal } = this.#options;
+    const { runner, blobs, keys, signal = new AbortController().signal } = this.#options;
     const { taskId, spec, journal } = task;
     const blob = findPayloadBlob(spec.work);
     try {
       const work = blob === undefined ? spec.work : withInput(spec.work, await blobs.load(blob, { signal }));
       const hasBlobs = journal?.entries.some(findEntryBlob) === true;
-      const entries = hasBlobs ? await new JournalValues(blobs, taskId).load(journal.entries, signal) : undefined;
-      return runner.check({
+      const entries = hasBlobs
+        ? await new JournalValues(blobs, taskId).load(journal.entries, signal)
+        : journal?.entries;
+      const decrypted = entries && (await Promise.all(entries.map((entry) => decryptEntry(keys, entry))));
+      const verdict = runner.check({
         ...task,
-        spec: { ...spec, work },
-        journal: journal && entries ? { ...journal, entries } : journal,
+        spec: { ...spec, work: await decryptRecord(keys, work, 'throw') },
+        journal: journal && decrypted && { ...journal, entries: decrypted },
       });
+      return spec.encryptionKeyId === undefined ? verdict : Promise.resolve(verdict).then(withoutQuotes);
     } catch (error) {
-      if (!(error instanceof BlobError)) throw error;
+      if (!(error instanceof BlobError || error instanceof ReeveError)) throw error;
       return toUnchecked(messageOf(error));
     }
   }

@@ -1,5 +1,6 @@
 import { deferred, messageOf } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
+import { decryptRecord, type Keys } from '@reeve/sdk/encryption';
 import { type BlobClient, readPages, toRecordResult, unwrapRecord } from '@reeve/task-store';
 import { decodeSpec, decodeStatus, type Layout, type TaskId } from '@reeve/tasks';
 import type { ChildState } from './checked-task.ts';
@@ -13,6 +14,7 @@ export interface ChildReaderOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly blobs: BlobClient;
+  readonly keys: Keys | undefined;
 }
 
 /** Reads the children that replays ask about. The requests that arrive during one read share the next. */
@@ -53,7 +55,12 @@ export class ChildReader {
       for (const [at, result] of results.entries()) {
         const index = start + at;
         if (index % 2 === 0) spec = result;
-        else requests[(index - 1) / 2]?.resolve(this.#toChild(spec, result).catch(toUnreadable));
+        else
+          requests[(index - 1) / 2]?.resolve(
+            this.#toChild(spec, result)
+              .then((child) => decryptRecord(this.#options.keys, child, 'throw'))
+              .catch(toUnreadable),
+          );
       }
     }
   }

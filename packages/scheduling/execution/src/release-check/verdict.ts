@@ -54,3 +54,11 @@ export function toGroupKey({ kind, message }: Verdict): string {
   if (EXACT_KINDS.has(kind)) return `${kind} ${message}`;
   return `${kind} ${message.replaceAll(/\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|\b[\da-f]{8,}\b|\d+/gi, '#')}`;
 }
+
+/** Drops the error message, which may quote a value. A fleet stores the report of its check. */
+export function withoutQuotes({ kind, message }: Verdict): Verdict {
+  return {
+    kind,
+    message: kind === 'would_fail' || kind === 'payload_refused' ? message.replace(/: .*/s, '') : message,
+  };
+}

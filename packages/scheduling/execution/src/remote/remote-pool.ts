@@ -187,6 +187,14 @@ export class RemotePool implements WorkerPool {
     this.#waiting.set(taskId, given.spec);
   }
 
+  /** Forgets a task that the worker has not started, without a result. */
+  drop({ taskId }: DeliveredTask): void {
+    const given = this.#delivered.get(taskId);
+    if (given === undefined) return;
+    this.#remove(given);
+    this.#changed();
+  }
+
   /** Why the worker must stop a task that it reports as running. Undefined if it may continue. */
   reasonToStop(taskId: string, fence: number): StopReason | undefined {
     const given = this.#delivered.get(taskId);

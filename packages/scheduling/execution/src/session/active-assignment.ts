@@ -14,6 +14,7 @@ import {
   type PastAttempt,
   type Resumed,
   type RetryPolicy,
+  type RetryRecord,
   retriesLeft,
   SUCCESS_LOG_BYTES_MAX,
   type TaskError,
@@ -39,6 +40,8 @@ export interface ActiveAssignment {
   /** Earlier attempts. */
   readonly history: readonly PastAttempt[] | undefined;
   readonly resumed: Resumed | undefined;
+  /** The record that preceded this assignment. */
+  readonly retryRecord: RetryRecord | undefined;
   readonly parent: TaskId | undefined;
   readonly retainMs: Attempt['retainMs'];
   readonly keys: readonly string[] | undefined;
@@ -90,6 +93,7 @@ export function toActiveAssignment(
     retry: spec?.value.retry ?? NO_RETRY,
     history: task.history,
     resumed: task.resumed,
+    retryRecord: task.retry,
     parent: spec?.value.parent,
     retainMs: spec?.value.retainMs,
     keys: spec?.value.keys,
@@ -141,6 +145,8 @@ function toAttemptSpec(
     shard: spec.value.shard,
     needs: spec.value.needs,
     sensitive: spec.value.sensitive,
+    encryptionKeyId: spec.value.encryptionKeyId,
+    cipher: undefined,
     holdsLimits: spec.value.keys !== undefined || spec.value.needs !== undefined ? true : assignment.isQueueLimited,
     trace,
     tags,

@@ -1,3 +1,5 @@
+import { messageOf } from '@reeve/base';
+import type { NodeCipher } from '@reeve/sdk/encryption';
 import type { AssignedTask } from '@reeve/task-store';
 import {
   type Assignment,
@@ -10,6 +12,7 @@ import {
 } from '@reeve/tasks';
 import { abortError, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import { decryptInputs } from '../encryption/decrypt-inputs.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, isWorkflow, toActiveAssignment, validateAssignment } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';
@@ -25,9 +28,14 @@ import type { WorkerRegistration } from './worker-registration.ts';
 
 /** Assignments beyond this number are handed back at once. */
 const ASSIGNMENTS_MAX = 20_000;
+/** A missing key is logged at most this often, however many tasks wait for it. */
+const KEY_WARNING_MS = 60_000;
 
 interface AssignmentIntakeOptions
-  extends Pick<WorkerSessionOptions, 'client' | 'store' | 'pool' | 'settings' | 'logger' | 'nameSkippedUndos'> {
+  extends Pick<
+    WorkerSessionOptions,
+    'client' | 'store' | 'pool' | 'settings' | 'logger' | 'nameSkippedUndos' | 'remote'
+  > {
   readonly held: HeldAssignments;
   readonly values: AttemptValues;
   readonly transfers: ValueTransfers;
@@ -49,6 +57,7 @@ export class AssignmentIntake {
   readonly #durable: DurableAssignments;
   readonly #registration: WorkerRegistration;
   readonly #lateArrivals = new Lateness();
+  #keyWarnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: AssignmentIntakeOptions) {
     const { client, store, logger } = options;
@@ -97,13 +106,67 @@ export class AssignmentIntake {
       findDefaultsError(task, { handlers: pool.handlers, hasBegun: active.hasBegun });
     if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
-    else if (active.attemptSpec !== undefined) this.#prepare(active, active.attemptSpec, task);
+    else if (active.attemptSpec !== undefined) this.#findKey(active, active.attemptSpec, task);
+  }
+
+  #findKey(active: ActiveAssignment, spec: AttemptSpec, task: AssignedTask): void {
+    const { settings, remote } = this.#options;
+    const { encryptionKeyId: keyId } = spec;
+    const { keyring } = settings;
+    if (keyId === undefined) {
+      const isRequired = remote === undefined ? keyring?.defaultKeyId !== undefined : remote.encryption === 'required';
+      return isRequired ? this.#awaitKey(active, 'The task is not encrypted.') : this.#prepare(active, spec, task);
+    }
+    if (remote?.encryption !== undefined) return this.#prepare(active, spec, task);
+    if (keyring === undefined) return this.#awaitKey(active, 'The worker has no encryption keys.');
+    const cipher = keyring.peek(keyId);
+    if (cipher !== undefined) return this.#prepare(active, spec, task, cipher);
+    keyring.get(keyId).then(
+      (found) => this.#continue(active, () => this.#prepare(active, spec, task, found)),
+      (error: unknown) => this.#continue(active, () => this.#awaitKey(active, messageOf(error))),
+    );
+  }
+
+  /** Goes on after a wait during which the assignment was in neither the pool nor a transfer. */
+  #continue(active: ActiveAssignment, next: () => void): void {
+    if (this.#held.all.get(active.taskId) !== active || active.phase !== 'open') return;
+    if (this.#options.phase() !== 'accepting') this.#held.handBackOne(active);
+    else if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active))
+      this.#cancelUnstarted(active);
+    else next();
+  }
+
+  #awaitKey(active: ActiveAssignment, reason: string): void {
+    this.#held.awaitKey(active);
+    if (performance.now() - this.#keyWarnedMs < KEY_WARNING_MS) return;
+    this.#keyWarnedMs = performance.now();
+    const facts = {
+      workerId: this.#workerId,
+      taskId: active.taskId,
+      keyId: active.attemptSpec?.encryptionKeyId,
+      reason,
+    };
+    this.#options.logger.warn(
+      { event: 'encryption_key_missing', ...facts },
+      'cannot run a task without its encryption key; handing it back',
+    );
+  }
+
+  /** A wrong key under the right id is a mistake of this worker, so the task waits as for a missing one. */
+  #decryptAndStart(active: ActiveAssignment, spec: AttemptSpec, cipher: NodeCipher | undefined): void {
+    try {
+      if (cipher !== undefined) decryptInputs(spec, cipher);
+    } catch (error) {
+      return this.#awaitKey(active, messageOf(error));
+    }
+    this.#start(active, spec);
   }
 
   /** Downloads large values before the attempt takes a slot, and so before an at-most-once start is recorded. */
-  #prepare(active: ActiveAssignment, spec: AttemptSpec, { spec: stored }: AssignedTask): void {
+  #prepare(active: ActiveAssignment, spec: AttemptSpec, { spec: stored }: AssignedTask, cipher?: NodeCipher): void {
     const { pool } = this.#options;
-    if (!this.#values.needsLoad(spec) || pool.wasDelivered?.(spec) === true) return this.#start(active, spec);
+    if (!this.#values.needsLoad(spec) || pool.wasDelivered?.(spec) === true)
+      return this.#decryptAndStart(active, spec, cipher);
     const isOrdered = stored.kind === 'found' && (hasSerialKey(stored.value) || stored.value.unique !== undefined);
     this.#transfers.download(active, {
       isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
@@ -112,7 +175,7 @@ export class AssignmentIntake {
         (await this.#options.nameSkippedUndos?.(active.taskId, error, signal)) ?? error,
       onEnd: (end) => {
         if (end.kind === 'fail') this.#endWithoutInput(active, end.error);
-        else if (end.kind === 'start') this.#start(active, spec);
+        else if (end.kind === 'start') this.#decryptAndStart(active, spec, cipher);
         else if (end.kind !== 'defer') this.#held.handBackOne(active);
         else
           this.#held.handBackOne(active, {

@@ -43,6 +43,7 @@ export class ChildService {
       fairnessKey,
       retainMs,
       pinnedTo,
+      encryptionKeyId: spec.encryptionKeyId,
       attempt,
       isChild,
       holder,

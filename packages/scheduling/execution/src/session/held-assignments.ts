@@ -1,6 +1,7 @@
 import type { AttemptIdentity, BlobWaits, CompletionResult } from '@reeve/task-store';
 import {
   type AttemptResult,
+  buildKeyWait,
   type Completion,
   completeAttempt,
   NOT_STARTED,
@@ -177,6 +178,16 @@ export class HeldAssignments {
     this.#release(active);
     if (batch === undefined && deferral === undefined) this.writer.handBack([taskId]);
     else this.writer.finish({ kind: 'retry', taskId, record: deferral ?? NOT_STARTED, batch });
+  }
+
+  /** Hands back a task whose handler has not been called, because the worker lacks its key or requires one. */
+  awaitKey(active: ActiveAssignment): void {
+    const { taskId, batch, retryRecord: retry, assignment } = active;
+    const task = { ...active, retry, isCancelled: assignment.cancel === 'requested' };
+    const record = buildKeyWait(task, { now: this.#registration.clock.now(), random: Math.random });
+    active.phase = 'returning';
+    this.#release(active);
+    this.writer.finish({ kind: 'retry', taskId, record, batch });
   }
 
   handBack(specs: readonly AttemptSpec[]): void {

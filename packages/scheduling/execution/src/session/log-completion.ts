@@ -1,5 +1,5 @@
 import type { Logger } from '@reeve/base';
-import { type Attempt, type AttemptResult, type Completion, isCancellation } from '@reeve/tasks';
+import { type Attempt, type AttemptResult, type Completion, hideTextTokens, isCancellation } from '@reeve/tasks';
 
 export interface EndedAttempt {
   readonly attempt: Attempt;
@@ -11,7 +11,7 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
   const { workerId, taskId, assignment } = attempt;
   const facts = { workerId, taskId, attempt: assignment.attempt };
   if (completion.kind === 'final' && completion.status.error?.undoFailed) {
-    const end = { outcome: completion.status.outcome, reason: completion.status.error.message };
+    const end = { outcome: completion.status.outcome, reason: hideTextTokens(completion.status.error.message) };
     logger.warn({ event: 'undo_failed', ...facts, ...end }, 'the task has ended with work that was not undone');
   }
   if (result.kind === 'succeeded') return logger.debug(facts, 'task succeeded');
@@ -24,7 +24,8 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
     const keys = { key: result.holdKey?.slice(0, 200), keys: attempt.keys ?? [] };
     logger.warn({ event: 'hold_ignored', ...facts, ...keys }, 'the task does not have the key to hold; holding no key');
   }
-  const { code, message: reason } = (completion.kind === 'final' && completion.status.error) || result.error;
+  const { code, message } = (completion.kind === 'final' && completion.status.error) || result.error;
+  const reason = hideTextTokens(message);
   if (result.retry === 'later' && completion.kind === 'retry') {
     const deferral = { reason, retryAt: completion.record.notBefore, held: completion.holds?.map(({ key }) => key) };
     return logger.info({ event: 'task_deferred', ...facts, ...deferral }, 'task deferred by its handler');

@@ -27,7 +27,7 @@ export interface WorkerSessionOptions {
 }
 
 /** An HTTP worker. It is already registered, and the session resumes its assignments. */
-interface RemoteWorker extends Pick<WorkerRecord, 'host' | 'pid'> {
+interface RemoteWorker extends Pick<WorkerRecord, 'host' | 'pid' | 'encryption'> {
   /** Called when a task is finished, handed back or reassigned. */
   readonly onReleased: (taskId: TaskId, result: CompletionResult | 'handed_back') => void;
 }

@@ -58,6 +58,7 @@ export function buildSessionRecord(options: WorkerSessionOptions, session: Sessi
     ...record,
     // HTTP workers cannot run workflows.
     ...(remote === undefined && { workflows: 'run' }),
+    ...(remote?.encryption && { encryption: remote.encryption }),
     ...(declared && { declared }),
     ...(pool.hasBlockedHolder === true && { hasBlockedHolder: true }),
     ...(stalledHandlers.length > 0 && { stalledHandlers }),

@@ -187,6 +187,12 @@ export class WorkerSession {
     if (active !== undefined) this.#held.ended(active, result);
   }
 
+  /** Hands back a task for which an HTTP worker lacks the key. */
+  awaitKey(attemptSpec: AttemptSpec): void {
+    const active = this.requests.findOpen(attemptSpec);
+    if (active !== undefined) this.#held.awaitKey(active);
+  }
+
   /** Accepts no new tasks, requeues those that have not started or only wait, and waits until all results are recorded. */
   async drain(): Promise<void> {
     if (this.#phase !== 'accepting') return;

@@ -3,6 +3,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { CodedError, type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls, Coordination, SessionKey } from '@reeve/client';
 import { START_TIMEOUT_MS } from '@reeve/client/retry-start';
+import { type EncryptionOptions, type NodeKeyring, openKeyring } from '@reeve/sdk/encryption';
 import {
   type DeviceIds,
   hasStrayBlank,
@@ -81,6 +82,8 @@ export interface WorkerOptions {
   readonly auth?: readonly AuthInfo[];
   /** Default: no TLS. */
   readonly tls?: ClientTls;
+  /** The keys of encrypted tasks. Default: `REEVE_ENCRYPTION_KEY_FILE` and `REEVE_ENCRYPTION_KEY_ID`. */
+  readonly encryption?: EncryptionOptions | undefined;
   /** How long to keep retrying if the coordinators are unavailable at start-up. 0 means no limit. Default: 5 minutes. */
   readonly startTimeoutMs?: number;
   /** Prefix of the worker id. Default: the host name. */
@@ -155,7 +158,7 @@ type WithoutDefault = 'tls' | 'runAs' | 'onOutput' | 'watch' | 'taskLogs' | 'che
 
 /** Validated worker options with the defaults filled in. */
 export type WorkerSettings = Required<
-  Omit<WorkerOptions, WithoutDefault | keyof ResourceOffer | 'memoryMaxMb' | 'concurrency' | 'release'>
+  Omit<WorkerOptions, WithoutDefault | keyof ResourceOffer | 'memoryMaxMb' | 'concurrency' | 'release' | 'encryption'>
 > &
   ResourceOffer &
   Pick<WorkerOptions, WithoutDefault> & {
@@ -164,6 +167,8 @@ export type WorkerSettings = Required<
     readonly processes: 'own' | 'shared';
     /** Whether the worker also serves its handlers' default queues, which it does unless queues were given. */
     readonly servesHandlerQueues: boolean;
+    /** Absent in the session of an HTTP worker, which keeps its keys to itself. */
+    readonly keyring?: NodeKeyring | undefined;
   };
 
 export interface WorkerOptionFacts {
@@ -181,7 +186,7 @@ export function completeOptions(options: WorkerOptions): WorkerSettings {
   if (settings.handlers.length === 0 && settings.commands === 'refused') {
     throw invalid('handlers', 'must list at least one module, unless commands are allowed');
   }
-  return settings;
+  return { ...settings, keyring: openKeyring(options.encryption) };
 }
 
 /** Like `completeOptions`, for a worker whose handlers do not come from modules. @throws WorkerOptionsError */
@@ -192,6 +197,7 @@ export function completeSettings({
   resources,
   devices,
   release,
+  encryption: _,
   ...options
 }: WorkerOptions): WorkerSettings {
   if (concurrency !== undefined && options.slots !== undefined) {

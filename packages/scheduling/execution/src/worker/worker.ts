@@ -7,6 +7,9 @@ import { retryStart } from '@reeve/client/retry-start';
 import { BlobWaits, createRoot, initialiseForWorker, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import { wasInterrupted } from '../attempt/attempt-result.ts';
+import type { AttemptRequests } from '../attempt/attempt-spec.ts';
+import { encryptResult } from '../encryption/encrypt-records.ts';
+import { encryptRequests } from '../encryption/encrypt-requests.ts';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
@@ -54,11 +57,14 @@ class Worker implements RunningWorker {
     this.#settings = settings;
     this.#logger = settings.logger;
     if (settings.check !== undefined) this.#check = new SelfCheck(settings.check);
+    const { keyring } = settings;
+    const requests = this.#createRequests();
     this.#pool = makePool({
       onEnd: (spec, end) => {
         settings.taskLogs?.logs.ended(spec, end);
         this.#children?.forget(spec, { wasInterrupted: wasInterrupted(end) });
-        if (this.#check?.ended(spec, end) !== true) this.#session?.ended(spec, end);
+        if (this.#check?.ended(spec, end) !== true)
+          this.#session?.ended(spec, spec.cipher === undefined ? end : encryptResult(end, spec.cipher));
       },
       onHandlers: (handlers) => {
         this.#handlers = handlers;
@@ -68,27 +74,30 @@ class Worker implements RunningWorker {
         );
         this.#session?.slotsChanged();
       },
-      requests: {
-        child: (spec, request) =>
-          this.#children?.answer(spec, request, this.#session?.requests.findChildRun(spec)) ??
-          Promise.resolve(SESSION_LOST),
-        checkLease: () => this.#session?.checkLease(),
-        journal: (spec, request) =>
-          this.#session?.requests.journal(spec, request) ?? Promise.resolve({ kind: 'taken' }),
-        save: async (spec, state) => (await this.#session?.requests.save(spec, state)) ?? 'taken',
-        stream: (spec, write) => this.#session?.requests.writeStream(spec, write),
-        // The self-check runs before the first session, and has no task to store streams with.
-        flush: async (spec) =>
-          this.#workerId === '' ? undefined : (this.#session?.requests.flushStreams(spec) ?? STREAM_TAKEN),
-        output: (spec, pieces) => {
-          const added = this.#session?.requests.onOutput(spec, pieces) ?? pieces;
-          if (added.length > 0) settings.taskLogs?.logs.write(spec, added);
-        },
-        progress: (spec, progress) => this.#session?.requests.reportProgress(spec, progress),
-      },
+      requests: keyring === undefined ? requests : encryptRequests(requests, keyring),
       onSlots: () => this.#session?.slotsChanged(),
       announceStart: async (spec) => (await this.#session?.requests.announceStart(spec)) ?? 'withheld',
     });
+  }
+
+  #createRequests(): AttemptRequests {
+    return {
+      child: (spec, request) =>
+        this.#children?.answer(spec, request, this.#session?.requests.findChildRun(spec)) ??
+        Promise.resolve(SESSION_LOST),
+      checkLease: () => this.#session?.checkLease(),
+      journal: (spec, request) => this.#session?.requests.journal(spec, request) ?? Promise.resolve({ kind: 'taken' }),
+      save: async (spec, state) => (await this.#session?.requests.save(spec, state)) ?? 'taken',
+      stream: (spec, write) => this.#session?.requests.writeStream(spec, write),
+      // The self-check runs before the first session, and has no task to store streams with.
+      flush: async (spec) =>
+        this.#workerId === '' ? undefined : (this.#session?.requests.flushStreams(spec) ?? STREAM_TAKEN),
+      output: (spec, pieces) => {
+        const added = this.#session?.requests.onOutput(spec, pieces) ?? pieces;
+        if (added.length > 0) this.#settings.taskLogs?.logs.write(spec, added);
+      },
+      progress: (spec, progress) => this.#session?.requests.reportProgress(spec, progress),
+    };
   }
 
   get workerId(): string {
@@ -166,11 +175,11 @@ class Worker implements RunningWorker {
   }
 
   async #begin(client: Client, store: WorkerStore): Promise<void> {
-    const { root, connect, tls } = this.#settings;
+    const { root, connect, tls, keyring } = this.#settings;
     this.#settings.taskLogs?.useSession?.(client);
     const blobWaits = new BlobWaits();
     const findSensitive = () => this.#pool.handlers?.sensitive;
-    const children = new ChildService({ client, root, connect, tls, blobWaits, findSensitive });
+    const children = new ChildService({ client, root, connect, tls, keyring, blobWaits, findSensitive });
     const session: WorkerSession = new WorkerSession({
       client,
       store,

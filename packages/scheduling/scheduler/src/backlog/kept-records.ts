@@ -8,7 +8,18 @@ import type { PackedTask, PendingTask, StoredSpec } from './pending-task.ts';
 const HELD = ['work', 'queue', 'priority', 'notBefore', 'submittedAt', 'fairnessKey', 'explicit'] as const;
 const REQUIRED = ['repeat', 'on', 'memoryMb', 'needs', 'shard'] as const;
 /** The fields that scheduling ignores. */
-const IGNORED = ['timeoutMs', 'retry', 'tags', 'trace', 'notify', 'schedule', 'by', 'sensitive', 'childKey'] as const;
+const IGNORED = [
+  'timeoutMs',
+  'retry',
+  'tags',
+  'trace',
+  'notify',
+  'schedule',
+  'by',
+  'sensitive',
+  'encryptionKeyId',
+  'childKey',
+] as const;
 /** The fields that only readers and writers of the spec use. */
 const BOOKKEEPING = [
   'isAbsolute',

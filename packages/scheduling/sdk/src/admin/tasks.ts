@@ -4,6 +4,7 @@ import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/task
 import { type AuditedCall, audited, recordEvent } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
+import { decryptPage, decryptStored } from '../encryption/tasks.ts';
 import { listWithArchived } from '../history/list-archived.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
@@ -115,14 +116,15 @@ export class Tasks {
     const options = takeOptions(given, 'tasks.readValue()');
     if (typeof blob?.id !== 'string' || !Number.isInteger(blob.bytes))
       throw invalidArgument('readValue() requires a reference, such as `status.resultBlob`. An inline value has none.');
-    return LargeValues.of(this.#session).load(blob, options);
+    return decryptStored(this.#session.connection, await LargeValues.of(this.#session).load(blob, options));
   }
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
   async list(filter: TaskFilter = {}, options: PageOptions & CallOptions = {}): Promise<TaskPage> {
     requireFields(options, 'option', ['limit', 'before', 'signal', 'timeoutMs']);
     const { limit, before, ...call } = options;
-    return listWithArchived(this.#session, { filter: parseFilter(filter), limit, before }, call);
+    const page = await listWithArchived(this.#session, { filter: parseFilter(filter), limit, before }, call);
+    return decryptPage(this.#session.connection, page);
   }
 
   /** Counts the matching tasks, without those that exist only in history. */

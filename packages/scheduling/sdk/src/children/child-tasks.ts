@@ -28,6 +28,7 @@ import {
   withOpenUndo,
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { NodeKeyring } from '../encryption/node-cipher.ts';
 import { shareScan } from '../families/family-session.ts';
 import { toErrorWithSkippedUndos } from '../families/skipped-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -81,6 +82,8 @@ export interface ChildTasksOptions {
   readonly connect: string;
   /** Verifies history processes. */
   readonly tls?: ClientTls | undefined;
+  /** Encrypts the children. The caller decrypts the answers. */
+  readonly keyring?: NodeKeyring | undefined;
   /** Learns of the parents that wait for the blob store. */
   readonly blobWaits?: BlobWaits;
 }
@@ -136,10 +139,10 @@ export class ChildTasks {
   readonly #plainParents = new WeakMap<AbortSignal, PlainParent>();
   readonly #records = new WeakMap<AbortSignal, Promise<AttemptRecord>>();
 
-  constructor({ client, root, connect, tls, blobWaits }: ChildTasksOptions) {
+  constructor({ client, root, connect, tls, keyring, blobWaits }: ChildTasksOptions) {
     const layout = new Layout(root);
     const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'The worker lost its session.'));
-    this.#connection = new ReconnectingClient({ client, open, connect, root, tls, timeoutMs: TIMEOUT_MS });
+    this.#connection = new ReconnectingClient({ client, open, connect, root, tls, keyring, timeoutMs: TIMEOUT_MS });
     this.#values = LargeValues.of({ connection: this.#connection, layout, waits: blobWaits });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
     this.#sizes = new FamilySizes(this.#connection);

@@ -13,6 +13,7 @@ export interface InheritedOptions {
   readonly retainMs?: TaskSpec['retainMs'] | undefined;
   /** Applies only to the children that this release serves. */
   readonly pinnedTo?: string | undefined;
+  readonly encryptionKeyId?: string | undefined;
   readonly sensitive?: readonly string[] | undefined;
   /** See `TaskSpec.ancestors`. */
   readonly ancestors?: readonly TaskId[] | undefined;
@@ -44,7 +45,9 @@ export class ParentOptions {
   async #read(parent: TaskId, options: CallOptions): Promise<InheritedOptions> {
     const layout = this.#layout;
     const inherited = await this.#connection.run(async (client, request) => {
-      const [[found], declarations] = await Promise.all([
+      // A server that lags would not know the parent, and its child would then be stored without the parent's key.
+      const [, [found], declarations] = await Promise.all([
+        client.sync(layout.root, request),
         new TaskStore(client, layout).readSpecOutlines([parent], request),
         new SensitiveStore(client, layout).read(request),
       ]);
@@ -56,11 +59,11 @@ export class ParentOptions {
         fairnessKey: spec.fairnessKey,
         retainMs: spec.retainMs,
         pinnedTo: spec.pinnedTo,
+        encryptionKeyId: spec.encryptionKeyId,
         sensitive: listInheritedPaths(spec, declarations),
         ancestors,
       };
     }, options);
-    // Do not cache a miss, because this server may be lagging.
     if (inherited === undefined) return {};
     for (const oldest of this.#cache.keys()) {
       if (this.#cache.size < PARENTS_MAX) break;

@@ -55,7 +55,7 @@ export function resumeChild(session: FamilySession, resumption: Resumption): Pro
         if (task === undefined) throw unknownTaskError(taskId);
         if (task.run >= taskRun || isResumedFor(task, parent)) return;
         if (!isPending) {
-          const change = resumption.task && planWorkChange(task, resumption.task);
+          const change = resumption.task && (await planWorkChange(task, resumption.task, connection.keyring));
           const flags = { ...parent.retried?.flags, hasNewPayload: change !== undefined };
           if (!(await new TaskRetrier(session).checkChild(task, flags, { signal }))) continue;
           requests += 1;

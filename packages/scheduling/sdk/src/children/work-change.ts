@@ -2,6 +2,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { measureJson } from '@reeve/base';
 import { type FamilyTask, withPredecessorsOf } from '@reeve/task-store';
 import { RECORD_BYTES_MAX, type ResumeRequest, type TaskSpec, type Work } from '@reeve/tasks';
+import type { NodeKeyring } from '../encryption/node-cipher.ts';
+import { encryptSpec } from '../encryption/tasks.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
 import { toHashedWork } from '../values/payload-uploader.ts';
@@ -16,10 +18,11 @@ const WORK_BYTES_MAX = RECORD_BYTES_MAX - 16 * 1024;
  *
  * @throws ReeveError `task_not_resumable` if the child cannot get it
  */
-export function planWorkChange(
+export async function planWorkChange(
   child: FamilyTask,
   request: TaskRequest,
-): Pick<ResumeRequest, 'payload' | 'command'> | undefined {
+  keyring?: NodeKeyring,
+): Promise<Pick<ResumeRequest, 'payload' | 'command'> | undefined> {
   const { spec, kind } = child;
   const given = buildSpec(request, Date.now());
   const option = findChangedOption(spec, given);
@@ -28,7 +31,10 @@ export function planWorkChange(
   if (spec.restarted !== undefined) return undefined;
   const isStored = (work: Work) =>
     isDeepStrictEqual(toHashedWork(spec.work), toHashedWork(JSON.parse(JSON.stringify(work))));
-  let { work } = given;
+  const { encryptionKeyId } = spec;
+  // The scope is that of the submit, so an unchanged payload has the same ciphertext.
+  let { work } =
+    encryptionKeyId === undefined ? given : await encryptSpec(keyring, { ...given, encryptionKeyId }, child.taskId);
   if (kind === 'workflow' && work.kind === 'handler') {
     work = { ...work, payload: withPredecessorsOf(spec, work.payload) };
     if (!isStored(work)) work = { ...work, payload: withStoredVersions(work.payload, spec.work) };

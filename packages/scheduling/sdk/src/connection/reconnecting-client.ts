@@ -2,6 +2,7 @@ import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { Client, ClientTls, Coordination, RequestOptions, SessionState } from '@reeve/client';
 import { type GuardedOptions, RunGuard } from '@reeve/task-store';
+import type { NodeKeyring } from '../encryption/node-cipher.ts';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
 import { isQuotaError, toCoordinatorFull } from './quota-errors.ts';
 import { translateError } from './translate-error.ts';
@@ -22,6 +23,7 @@ export interface ReconnectingClientOptions {
   readonly root?: string;
   /** The TLS settings of `open`, which also verify history processes. */
   readonly tls?: ClientTls | undefined;
+  readonly keyring?: NodeKeyring | undefined;
   /** The default timeout of operations. */
   readonly timeoutMs: number;
 }
@@ -52,6 +54,8 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
  * idempotent, so after a lost connection or session an operation is retried until its deadline.
  */
 export class ReconnectingClient {
+  /** False for Reeve's own processes, which pass encrypted values on, or decide themselves who may see them. */
+  decrypts = false;
   readonly #options: ReconnectingClientOptions;
   readonly #closing = new AbortController();
   readonly #renewalChecks = new Set<RenewalCheck>();
@@ -69,6 +73,10 @@ export class ReconnectingClient {
 
   get timeoutMs(): number {
     return this.#options.timeoutMs;
+  }
+
+  get keyring(): NodeKeyring | undefined {
+    return this.#options.keyring;
   }
 
   get tls(): ClientTls | undefined {

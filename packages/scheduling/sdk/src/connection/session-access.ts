@@ -20,3 +20,9 @@ export function keepSession(reeve: object, session: ReeveSession): void {
 export function getSession(reeve: object): ReeveSession {
   return sessions.get(reeve) as ReeveSession;
 }
+
+/** Makes a connection return encrypted values as they are stored. It still encrypts what it writes. */
+export function keepEncrypted<Reeve extends object>(reeve: Reeve): Reeve {
+  getSession(reeve).connection.decrypts = false;
+  return reeve;
+}

@@ -16,6 +16,7 @@ import { decideStop, type TaskId } from '@reeve/tasks';
 import { toStepLabel } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
+import { encryptCorrection } from '../encryption/work.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryFlags } from '../results/task-handle.ts';
 import { type FamilySession, shareScan } from './family-session.ts';
@@ -81,12 +82,20 @@ export class RetryPlanner {
     );
   }
 
+  async #encrypt(
+    corrected: Workflow,
+    { taskId, spec: { work, encryptionKeyId: keyId } }: FamilyTask,
+  ): Promise<Workflow> {
+    if (keyId === undefined || work.kind === 'command') return corrected;
+    return encryptCorrection(corrected, work, { keyring: this.#session.connection.keyring, keyId, scope: taskId });
+  }
+
   /** @throws ReeveError `retry_refused`; `invalid_argument` for an unknown step or release; `task_not_finished`, `task_not_resumable` */
   async plan(log: TaskLog, request: PlanRequest, options: CallOptions): Promise<AcceptedRetry> {
     const { taskId, stored } = log;
     if (request.force && !request.isResumed && !repeatsWork(request)) throw forceAloneError();
-    const correction =
-      request.workflow && log.workflow && (await loadWorkflows()).applyCorrection(log.workflow, request.workflow);
+    const corrected = request.workflow && (await this.#encrypt(request.workflow, stored));
+    const correction = corrected && log.workflow && (await loadWorkflows()).applyCorrection(log.workflow, corrected);
     const from = request.from === undefined ? undefined : toStepLabel(request.from);
     if (!request.isResumed && !correction?.changed.includes(from ?? '')) requireStart(log, { ...request, from });
     if (!request.isByParent && !request.isResumed) await this.#checkAlone(stored, request, options);

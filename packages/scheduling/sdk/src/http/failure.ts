@@ -20,7 +20,7 @@ export class Failure {
 }
 
 /** The fields of an error response that the client uses. */
-interface Problem extends Pick<ReeveFacts, 'advice' | 'taskId' | 'index' | 'reason' | 'inPlace'> {
+interface Problem extends Pick<ReeveFacts, 'advice' | 'taskId' | 'index' | 'reason' | 'inPlace' | 'encryptionKeyId'> {
   readonly code: string;
   readonly detail?: string;
   /** The name of `detail` in `streamResponse()`. */
@@ -66,7 +66,7 @@ export function toResponseFailure({ status, headers }: Response, text: string, u
 }
 
 function fromProblem(problem: Problem, wait: Pick<ReeveFacts, 'retryAfterMs'>): Failure {
-  const { code, detail, message, advice, taskId, index, reason, inPlace, outcome } = problem;
+  const { code, detail, message, advice, taskId, index, reason, inPlace, encryptionKeyId, outcome } = problem;
   const facts: ReeveFacts = {
     ...(HTTP_CODE.test(code)
       ? { code: 'refused', reason: code }
@@ -75,6 +75,7 @@ function fromProblem(problem: Problem, wait: Pick<ReeveFacts, 'retryAfterMs'>): 
     ...(taskId && { taskId }),
     ...(index !== undefined && { index }),
     ...(inPlace && { inPlace }),
+    ...(encryptionKeyId && { encryptionKeyId }),
     ...wait,
   };
   const isInterrupted = INTERRUPTED_CODE.test(code);

@@ -1,6 +1,8 @@
 import { copyArgument, ignoreCodes } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type { EncryptionOptions } from '../encryption/keyring.ts';
+import { openWebKeyring } from '../encryption/web-cipher.ts';
 import type { OmittedPayload } from '../handlers/handler.ts';
 import type { HandlerInput, HandlerReference, HandlerResult } from '../handlers/handler-reference.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
@@ -24,6 +26,8 @@ export interface HttpConnectOptions extends HttpOptions {
   readonly console?: string | readonly string[] | undefined;
   /** An API key from `reeve token create`. Never send it to a browser. */
   readonly apiKey?: string | undefined;
+  /** The keys that encrypt and decrypt tasks in this process, so that the console needs none. */
+  readonly encryption?: EncryptionOptions | undefined;
 }
 
 /** A client of the HTTP API. It holds no connection, so there is nothing to close. */
@@ -72,6 +76,7 @@ export interface HttpReeve {
  */
 export function connect(options: HttpConnectOptions = {}): HttpReeve {
   const transport = createTransport(options);
+  const client = { transport, keyring: openWebKeyring(options.encryption) };
   const submit = async (handler: string | AnyNamedHandler, payload: unknown = null, given: SubmitArgument = {}) => {
     const { signal, ...own } = given as SubmitOptions & Pick<SubmitArgument, 'signal'>;
     const sent = isSubmitSignal(signal) ? copyArgument(signal) : undefined;
@@ -82,26 +87,29 @@ export function connect(options: HttpConnectOptions = {}): HttpReeve {
       if (sent !== undefined) requireDurable(handler);
     }
     const call = sent === undefined ? { signal: signal as AbortSignal | undefined } : {};
-    const placed = await submitOne(transport, { request, sent }, call);
-    return new HttpTask(transport, placed.taskId, placed);
+    const placed = await submitOne(client, { request, sent }, call);
+    return new HttpTask(client, placed.taskId, placed);
   };
   return {
     submit: submit as unknown as HttpReeve['submit'],
     submitAll: async (requests, given = {}) =>
-      (await submitAll(transport, requests, given)).map((one) => new HttpTask(transport, one.taskId, one)),
-    task: (taskId) => new HttpTask(transport, taskIdOf(taskId)),
+      (await submitAll(client, requests, given)).map((one) => new HttpTask(client, one.taskId, one)),
+    task: (taskId) => new HttpTask(client, taskIdOf(taskId)),
     find: async (query, given) => {
       const found = await transport
         .call<{ readonly taskId: TaskId }>({ path: `/tasks/find?${toSearch(query)}` }, takeOptions(given, 'find()'))
         .catch(ignoreCodes('task_unknown'));
-      return found && new HttpTask(transport, found.taskId, {});
+      return found && new HttpTask(client, found.taskId, {});
     },
   };
 }
 
 function createTransport(options: HttpConnectOptions): Transport {
   requireOptions(options, "Call connect({ console: 'https://reeve.example.com', apiKey }).");
-  requireKnownOptions(options, { of: 'reeve/http', known: ['console', 'apiKey', 'timeoutMs', 'fetch', 'headers'] });
+  requireKnownOptions(options, {
+    of: 'reeve/http',
+    known: ['console', 'apiKey', 'timeoutMs', 'fetch', 'headers', 'encryption'],
+  });
   const { fetch, timeoutMs } = options;
   requireMilliseconds(timeoutMs ?? 0, 'timeoutMs');
   const { urls, key } = parseConsoles(options.console ?? Reflect.get(globalThis, 'process')?.env?.REEVE_CONSOLE);

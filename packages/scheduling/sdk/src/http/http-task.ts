@@ -1,6 +1,10 @@
 import { codeOf } from '@reeve/base';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import { decryptBatch, decryptRecord } from '../encryption/decrypt.ts';
+import type { Keyring } from '../encryption/keyring.ts';
+import { sendEncryptedSignal } from '../encryption/requests.ts';
+import { decryptPayload } from '../encryption/work.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { RETRY_OPTIONS } from '../results/handle-options.ts';
@@ -33,8 +37,8 @@ import type { TokenOptions } from '../tokens/token-options.ts';
 import { Deadline } from './deadline.ts';
 import { withFacts } from './failure.ts';
 import { EventFollower } from './follow-events.ts';
+import type { HttpClient } from './submit-tasks.ts';
 import { postCancel, postSignal, type TaskRoutes, toJson } from './task-writes.ts';
-import type { Transport } from './transport.ts';
 
 /** The members of the SDK's task handle that `reeve/http` has. */
 export type HttpTaskHandle<Result = unknown> = Omit<ShareableTaskHandle<Result>, 'start' | 'rerun' | 'steps'>;
@@ -50,11 +54,13 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   readonly joined: boolean;
   readonly #routes: TaskRoutes;
   readonly #graceMs: number;
+  readonly #keyring: Keyring | undefined;
 
   /** @param placed the response to its submit, if this client has sent that */
-  constructor(transport: Transport, taskId: TaskId, placed?: { readonly joined?: boolean }) {
+  constructor({ transport, keyring }: HttpClient, taskId: TaskId, placed?: { readonly joined?: boolean }) {
     this.taskId = taskId;
     this.joined = placed?.joined === true;
+    this.#keyring = keyring;
     this.#routes = { transport, path: `/tasks/${taskId}` };
     this.#graceMs = placed === undefined ? GRACE_MS : 0;
   }
@@ -62,13 +68,14 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   async describe(given?: CallOptions): Promise<TaskReport> {
     const options = takeOptions(given, 'task.describe()');
     const { transport, path } = this.#routes;
-    return transport.call({ path }, options);
+    return decryptRecord(this.#keyring, await transport.call<TaskReport>({ path }, options), 'keep');
   }
 
   async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
     const options = takeOptions(given, 'task.payload()');
     const { transport, path } = this.#routes;
-    return (await transport.call<{ readonly value: Payload }>({ path: `${path}/value?of=payload` }, options)).value;
+    const { value } = await transport.call<{ readonly value: unknown }>({ path: `${path}/value?of=payload` }, options);
+    return (await decryptPayload(this.#keyring, { payload: value })) as Payload;
   }
 
   async finished(given: CallOptions = {}): Promise<TaskStatus> {
@@ -88,7 +95,7 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
             deadline.obstacle = error as ReeveError;
           });
         if (report?.omitted !== undefined) throw redactedError(this.taskId);
-        if (report?.status !== undefined) return report.status;
+        if (report?.status !== undefined) return await decryptRecord(this.#keyring, report.status, 'throw');
         if (report === undefined) await deadline.pause(GRACE_PAUSE_MS);
         else deadline.obstacle = undefined;
       }
@@ -119,7 +126,9 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   }
 
   sendSignal(name: string, payload?: unknown, options: SignalOptions = {}): Promise<SignalReceipt> {
-    return postSignal(this.#routes, { name, payload }, options).catch((error: unknown) =>
+    const post = <T>(json: string, send: (body: string) => Promise<T>) =>
+      sendEncryptedSignal(json, this.#keyring, send);
+    return postSignal(this.#routes, { name, payload }, options, post).catch((error: unknown) =>
       this.#addStatus(error, options),
     );
   }
@@ -164,7 +173,12 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   #readEvents(options: StateEventOptions, query = ''): AsyncGenerator<readonly FollowedEvent[], void> {
     checkEventOptions(options);
     const { transport, path } = this.#routes;
-    return new EventFollower({ transport, path: `${path}/stream?${query}`, graceMs: this.#graceMs }, options).read();
+    const source = { transport, path: `${path}/stream?${query}`, graceMs: this.#graceMs };
+    return this.#decrypt(new EventFollower(source, options).read());
+  }
+
+  async *#decrypt(batches: AsyncIterable<readonly FollowedEvent[]>): AsyncGenerator<readonly FollowedEvent[], void> {
+    for await (const batch of batches) yield decryptBatch(this.#keyring, batch);
   }
 
   /** An error response lacks the final status, which not every API key may see. */

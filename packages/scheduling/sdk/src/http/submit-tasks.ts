@@ -1,8 +1,10 @@
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type { Keyring } from '../encryption/keyring.ts';
+import { encryptRequest } from '../encryption/requests.ts';
 import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
-import { ReeveError } from '../reeve-error.ts';
+import { ReeveError, type ReeveFacts } from '../reeve-error.ts';
 import { requireCount } from '../submit/argument-checks.ts';
 import { mapRequests, withRequestIndex } from '../submit/invalid-task.ts';
 import type { SubmitSignal } from '../submit/signal-submitter.ts';
@@ -20,20 +22,37 @@ export interface Submitted {
   readonly joined?: boolean;
 }
 
+/** What the calls of one `connect()` share. */
+export interface HttpClient {
+  readonly transport: Transport;
+  readonly keyring: Keyring | undefined;
+}
+
+/** The JSON of a task before it is encrypted. */
+interface Draft {
+  readonly json: string;
+  readonly keyId: string | undefined;
+  /** The id that the caller has given it. */
+  readonly scope: string | undefined;
+}
+
 const BATCH_DEFAULT = 500;
 const BATCH_MAX = 1_000;
 /** With three bytes per character, a batch stays below the 1 MiB that nginx accepts by default. */
 const BATCH_LENGTH_MAX = 340_000;
 
 export async function submitOne(
-  transport: Transport,
+  { transport, keyring }: HttpClient,
   { request, sent }: { readonly request: TaskRequest; readonly sent: SubmitSignal | undefined },
   options: CallOptions,
 ): Promise<Submitted> {
   const { id, ...task } = toFields(request);
-  const body = toJson({ ...task, signal: sent && toSignalFields(sent) }, 'invalid_task');
+  const draft = toDraft(request, toJson({ ...task, signal: sent && toSignalFields(sent) }, 'invalid_task'));
+  const put = ([body]: readonly string[]) =>
+    transport.call<Submitted>({ method: 'PUT', path: `/tasks/${id}`, body: body as string, isWrite: true }, options);
+  const bodies = [await encryptRequest(draft.json, { ...draft, keyring })];
   try {
-    return await transport.call({ method: 'PUT', path: `/tasks/${id}`, body, isWrite: true }, options);
+    return await sendWithStoredKeys({ keyring, drafts: [draft], bodies }, put);
   } catch (error) {
     const refusal = toSubmitError(error);
     throw refusal.facts.outcomeUnknown ? withFacts(refusal, { taskId: refusal.facts.taskId ?? id }) : refusal;
@@ -42,19 +61,25 @@ export async function submitOne(
 
 /** Submits tasks in batches, in order. If one is invalid, it submits none. */
 export async function submitAll(
-  transport: Transport,
+  { transport, keyring }: HttpClient,
   requests: Iterable<TaskRequest>,
   given: SubmitManyOptions,
 ): Promise<readonly Submitted[]> {
   const { by, batchMax = BATCH_DEFAULT, ...options } = takeOptions(given, 'submitAll()', ['batchMax', 'by']);
   requireCount(batchMax, 'batchMax');
-  const texts = mapRequests(requests, (request) => toJson(toFields(request), 'invalid_task'));
+  const drafts = mapRequests(requests, (request) => toDraft(request, toJson(toFields(request), 'invalid_task')));
+  const texts = await Promise.all(drafts.map((draft) => encryptRequest(draft.json, { ...draft, keyring })));
   const batches = toBatches(texts, Math.min(batchMax, BATCH_MAX));
   const send = async ({ first, tasks }: Batch, { dryRun }: { readonly dryRun: boolean }) => {
-    const body = `${toJson({ dryRun, by }, 'invalid_argument').slice(0, -1)},"tasks":[${tasks.join()}]}`;
-    const request = { method: 'POST', path: '/tasks/batch', body, isWrite: !dryRun } as const;
+    const post = (bodies: readonly string[]) => {
+      const body = `${toJson({ dryRun, by }, 'invalid_argument').slice(0, -1)},"tasks":[${bodies.join()}]}`;
+      const request = { method: 'POST', path: '/tasks/batch', body, isWrite: !dryRun } as const;
+      return transport.call<{ readonly tasks: readonly Submitted[] }>(request, options);
+    };
     try {
-      return (await transport.call<{ readonly tasks: readonly Submitted[] }>(request, options)).tasks;
+      return (
+        await sendWithStoredKeys({ keyring, drafts: drafts.slice(first, first + tasks.length), bodies: tasks }, post)
+      ).tasks;
     } catch (error) {
       const { index } = (error as ReeveError).facts ?? {};
       if (index === undefined) throw error;
@@ -67,6 +92,42 @@ export async function submitAll(
   const submitted: Submitted[] = [];
   for (const batch of batches) submitted.push(...(await send(batch, { dryRun: false })));
   return submitted;
+}
+
+function toDraft({ id, encryptionKeyId }: TaskRequest, json: string): Draft {
+  return { json, keyId: encryptionKeyId, scope: id === undefined ? undefined : taskIdOf(id) };
+}
+
+/**
+ * A console without keys compares ciphertext, which a rotation changes. So a task whose id is taken is sent once more, with
+ * the key of the stored task.
+ */
+async function sendWithStoredKeys<T>(
+  {
+    keyring,
+    drafts,
+    bodies,
+  }: Pick<HttpClient, 'keyring'> & { readonly drafts: readonly Draft[]; readonly bodies: string[] },
+  send: (bodies: readonly string[]) => Promise<T>,
+): Promise<T> {
+  for (const repeated = new Set<number>(); ;) {
+    try {
+      return await send(bodies);
+    } catch (error) {
+      const { code, taskId, encryptionKeyId: keyId } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
+      const at = code === 'task_exists' ? drafts.findIndex(({ scope }) => scope === taskId) : -1;
+      const draft = drafts[at];
+      if (
+        draft === undefined ||
+        keyId === undefined ||
+        repeated.has(at) ||
+        keyId === (draft.keyId ?? keyring?.defaultKeyId)
+      )
+        throw error;
+      repeated.add(at);
+      bodies[at] = await encryptRequest(draft.json, { ...draft, keyring, keyId }).catch(() => Promise.reject(error));
+    }
+  }
 }
 
 interface Batch {

@@ -21,13 +21,16 @@ export async function postSignal(
   { transport, path }: TaskRoutes,
   { name, payload }: { readonly name: string; readonly payload: unknown },
   given: SignalOptions,
+  post: (json: string, send: (body: string) => Promise<SignalReceipt>) => Promise<SignalReceipt> = (json, send) =>
+    send(json),
 ): Promise<SignalReceipt> {
   const { id, wait, by, ...options } = takeOptions(given, 'task.sendSignal()', SIGNAL_OPTIONS);
   requireSignalName(name);
   warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
-  const body = toJson({ payload, id, requestId: newTaskId(), wait, by }, 'invalid_argument');
-  const request = { method: 'POST', path: `${path}/signals/${name}`, body, isWrite: true } as const;
-  const { duplicate } = await transport.call<SignalReceipt>(request, options);
+  const json = toJson({ payload, id, requestId: newTaskId(), wait, by }, 'invalid_argument');
+  const { duplicate } = await post(json, (body) =>
+    transport.call({ method: 'POST', path: `${path}/signals/${name}`, body, isWrite: true }, options),
+  );
   // Without an `id`, only this call's own try can have sent it, before a lost response.
   return { duplicate: duplicate && id !== undefined };
 }

@@ -14,7 +14,7 @@ import { requireKnownOptions } from './known-options.ts';
 import type { TaskOptions } from './submit-options.ts';
 import { TASK_OPTIONS } from './task-options.ts';
 
-/** The options that only the workflow gets. Its tasks inherit the tags. */
+/** The options that only the workflow gets. Its tasks inherit the tags and the encryption key. */
 const OF_WORKFLOW = [
   'id',
   'delayMs',
@@ -25,6 +25,7 @@ const OF_WORKFLOW = [
   'tags',
   'notify',
   'retryOf',
+  'encryptionKeyId',
   'trace',
 ];
 /** The options that the workflow and each of its tasks get. All others apply only to the tasks. */

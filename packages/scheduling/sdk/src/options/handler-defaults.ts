@@ -112,7 +112,9 @@ function checkDefaults(defaults: HandlerDefaults, name: string): void {
         "Example: defaults: { retries: 5, backoff: '2s' }.",
       );
     const options: TaskOptions = resolveOptions(defaults);
-    const single = (['id', 'runAt', 'retryOf', 'shard'] as const).find((option) => options[option] !== undefined);
+    const single = (['id', 'runAt', 'retryOf', 'shard', 'encryptionKeyId'] as const).find(
+      (option) => options[option] !== undefined,
+    );
     if (single !== undefined) throw invalid(`"${single}" describes a single task.`, 'Pass it to submit().');
     const { retries = 0 } = toAttemptOptions(defaults);
     if (options.repeat === 'once' && retries > 0)

@@ -32,6 +32,7 @@ export const CANONICAL_OPTIONS = Object.keys({
   parallel: 0,
   tags: 0,
   sensitive: 0,
+  encryptionKeyId: 0,
   retain: 0,
   notify: 0,
   retryOf: 0,

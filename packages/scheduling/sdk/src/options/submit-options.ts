@@ -59,6 +59,8 @@ export interface TaskOptions {
   readonly keepOrder?: boolean;
   /** Paths that the console masks in this task, such as `['card', 'user.email']`, besides those of its handler. */
   readonly sensitive?: readonly string[];
+  /** The key that encrypts the task and its children. Default: that of its parent, or else the connection's `keyId`. */
+  readonly encryptionKeyId?: string;
   /**
    * What each start of the task takes from the rate limit of a key, by key or family: `{ 'llm:acme': 1800 }`. Each name must
    * match one of `keys`. Default: 1.
@@ -119,7 +121,7 @@ export interface TaskOptionAliases {
 export interface SubmitOptions extends TaskOptions, TaskOptionAliases {}
 
 /** The task options that a handler can set for all of its tasks. */
-export type HandlerDefaults = Omit<SubmitOptions, 'id' | 'runAt' | 'retryOf' | 'shard'>;
+export type HandlerDefaults = Omit<SubmitOptions, 'id' | 'runAt' | 'retryOf' | 'shard' | 'encryptionKeyId'>;
 
 /** Options that describe a single submit, so a schedule cannot set them. */
 export type SubmitOnlyOption = 'id' | 'delayMs' | 'delay' | 'runAt' | 'retryOf' | 'shard' | 'trace';

@@ -213,6 +213,12 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     scope: 'any',
     onRerun: ({ spec }) => spec.sensitive,
   },
+  encryptionKeyId: {
+    description: 'Id of the key that encrypts the values, errors and logs of the task and its children.',
+    schema: (z) => z.string(),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.encryptionKeyId,
+  },
   retain: {
     description:
       'Shorter retention after the task finishes: a duration, or one per outcome, such as {"succeeded": 0, "failed": "3d"}.',

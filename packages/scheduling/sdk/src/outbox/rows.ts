@@ -1,5 +1,10 @@
 import { copyArgument, isNestedDeeper, NESTING_MAX } from '@reeve/base';
 import { OUTBOX_ROW_VERSION, type TaskId, VALUE_BYTES_MAX } from '@reeve/tasks';
+import type { EncryptionOptions, Keyring } from '../encryption/keyring.ts';
+import { requireKeyId } from '../encryption/keyring.ts';
+import { encryptRequest } from '../encryption/requests.ts';
+import { encryptSignal } from '../encryption/signals.ts';
+import { openWebKeyring } from '../encryption/web-cipher.ts';
 import type { OmittedPayload } from '../handlers/handler.ts';
 import type { HandlerInput, HandlerReference } from '../handlers/handler-reference.ts';
 import { toFields, toSignalFields } from '../http/submit-tasks.ts';
@@ -31,6 +36,8 @@ export type OutboxRow = {
 export interface RowOptions extends Omit<SubmitArgument, 'signal'> {
   /** With `unique`, sends this signal to the durable task that holds the key, or else to the new task. */
   readonly signal?: SubmitSignal | undefined;
+  /** The keys that encrypt the row, so that neither the table nor the relay sees its payload. */
+  readonly encryption?: EncryptionOptions | undefined;
 }
 
 /** Options for `signalRow`. */
@@ -41,7 +48,15 @@ export interface SignalRowOptions {
   readonly wait?: string | undefined;
   /** The sender, for the audit log. */
   readonly by?: string | undefined;
+  /** The keys that encrypt the payload. */
+  readonly encryption?: EncryptionOptions | undefined;
+  /** The key of the payload, which should be that of the task. Default: `encryption.keyId`. */
+  readonly encryptionKeyId?: string | undefined;
 }
+
+/** The keyring of each `encryption` option, which caches its keys. Without the option, that of the environment. */
+const keyrings = new WeakMap<object, Keyring | undefined>();
+const FROM_ENVIRONMENT = {};
 
 /**
  * Returns the row that submits a task once its transaction has committed. Pass the handler itself to have its defaults applied
@@ -65,7 +80,9 @@ export async function outboxRow(
   value: unknown = null,
   options: RowOptions = {},
 ): Promise<OutboxRow> {
-  const [payload, { signal, ...given }] = copyArgument([value, options] as const);
+  const { encryption, ...own } = options;
+  const keyring = findKeyring(encryption);
+  const [payload, { signal, ...given }] = copyArgument([value, own] as const);
   if (signal !== undefined && !isSubmitSignal(signal))
     throw invalidArgument('`signal` must be a signal to send, such as { name: "approve" }.');
   let request = { ...(given as SubmitOptions), handler: handler as string, payload };
@@ -82,7 +99,8 @@ export async function outboxRow(
   const [built] = await submitTraced({ queues: [spec.queue] }, async (trace) => [
     { taskId: id, request: toRequest({ ...fields, ...trace }, 'invalid_task') },
   ]);
-  return { id, request: built?.request as string };
+  const key = { keyring, keyId: request.encryptionKeyId, scope: request.id === undefined ? undefined : id };
+  return { id, request: requireFit(await encryptRequest(built?.request as string, key), 'invalid_task') };
 }
 
 /**
@@ -97,19 +115,36 @@ export async function signalRow(
   payload?: unknown,
   options: SignalRowOptions = {},
 ): Promise<OutboxRow> {
-  requireKnownOptions(options, { of: 'signalRow()', known: ['id', 'wait', 'by'] });
-  const { id, wait, by } = options;
+  requireKnownOptions(options, { of: 'signalRow()', known: ['id', 'wait', 'by', 'encryption', 'encryptionKeyId'] });
+  const keyring = findKeyring(options.encryption);
+  const { id, wait, by, encryptionKeyId: keyId = keyring?.defaultKeyId } = options;
+  if (keyId !== undefined) requireKeyId(keyId, '`encryptionKeyId`');
   for (const [option, value] of Object.entries({ id, wait, by })) requireText(value, option);
   const signal = { ...toSignalFields({ name, payload }), id, wait, by };
   // JSON would drop a nested function silently.
   if (typeof payload === 'function' || typeof payload === 'symbol') toJson(signal, 'invalid_argument');
-  return { id: newTaskId(), request: toRequest({ task: taskIdOf(taskId), signal }, 'invalid_argument') };
+  const json = toRequest({ task: taskIdOf(taskId), signal }, 'invalid_argument');
+  if (keyId === undefined) return { id: newTaskId(), request: requireFit(json, 'invalid_argument') };
+  const row = JSON.parse(json) as { readonly signal: { payload?: unknown } };
+  row.signal.payload = await encryptSignal(keyring, keyId, row.signal.payload);
+  return { id: newTaskId(), request: requireFit(JSON.stringify(row), 'invalid_argument') };
+}
+
+function findKeyring(encryption: EncryptionOptions | undefined): Keyring | undefined {
+  const owner = encryption ?? FROM_ENVIRONMENT;
+  if (!keyrings.has(owner)) keyrings.set(owner, openWebKeyring(encryption));
+  return keyrings.get(owner);
 }
 
 function toRequest(fields: object, code: 'invalid_task' | 'invalid_argument'): string {
   const json = toJson({ v: OUTBOX_ROW_VERSION, ...fields }, code);
   if (isNestedDeeper(json, NESTING_MAX))
     throw new ReeveError({ code }, `The payload is nested more than ${NESTING_MAX} levels deep.`);
+  return json;
+}
+
+/** Returns the text of the column. */
+function requireFit(json: string, code: 'invalid_task' | 'invalid_argument'): string {
   const request = escapeToAscii(json);
   if (request.length <= VALUE_BYTES_MAX) return request;
   const advice = 'Store the data elsewhere and pass its address.';

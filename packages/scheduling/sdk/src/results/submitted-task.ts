@@ -4,6 +4,7 @@ import type { ArchivedRun } from '@reeve/task-index';
 import {
   type GuardedOptions,
   readOpenWaits,
+  type SendResult,
   SensitiveStore,
   SignalStore,
   TaskChangesStore,
@@ -20,10 +21,15 @@ import {
   type TaskStatus,
   type WaitingReason,
 } from '@reeve/tasks';
+import { isEncrypted } from '@reeve/tasks/encrypted';
 import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findRequestId, findSender, parseSignal, parseWait, readSteps, toRefusal } from '../durable/signals.ts';
+import { decryptBatch } from '../encryption/decrypt.ts';
+import { encryptSignal } from '../encryption/signals.ts';
+import { decryptEvents, decryptReport, decryptStatus } from '../encryption/tasks.ts';
+import { decryptPayload } from '../encryption/work.ts';
 import { refusedError, unknownStartError } from '../families/retry-errors.ts';
 import { parseRetryFlags } from '../families/retry-flags.ts';
 import type { PlanRequest } from '../families/retry-planner.ts';
@@ -64,7 +70,7 @@ import { readTokenKey, sealToken } from '../tokens/task-token.ts';
 import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
 import { LargeValues } from '../values/large-values.ts';
 import { readPayload } from '../values/read-payload.ts';
-import { type Uploads, withUploads } from '../values/with-uploads.ts';
+import { withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import { CANCEL_OPTIONS, RETRY_OPTIONS, SIGNAL_OPTIONS } from './handle-options.ts';
 import { explainUnknownRow, readOnceRelayed } from './outbox-rows.ts';
@@ -86,6 +92,8 @@ import { unknownTaskError, unwrapResult } from './task-result.ts';
 /** Returns undefined if the task is not in the tree. */
 type TreeRead<T> = (client: Coordination, request: RequestOptions) => Promise<T | undefined>;
 
+type OutgoingSignal = Parameters<SignalStore['send']>[1];
+
 type RetryContext = Pick<PlanRequest, 'workflow' | 'isByParent'>;
 
 /** The state shared by all handles of one connection. */
@@ -97,6 +105,8 @@ export interface HandleContext {
   readonly archive?: { readonly history: HistoryClient; readonly submitter: Submitter };
   /** The task whose attempt is calling, if any. */
   readonly caller?: () => TaskId | undefined;
+  /** Set in a relay: the writer of an outbox row cannot look up the key of the task that it signals. */
+  readonly acceptsSenderKeys?: boolean;
 }
 
 /** The `TaskHandle` implementation of a connection. */
@@ -146,13 +156,20 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     ]);
     const waits = reason?.code === 'awaiting_blob' && open.length > 0 ? await this.#omitAnswered(open, options) : open;
     const status = found.status?.outcome === 'lost' && (await this.#nameSkippedUndos(found.status, options));
-    return { ...found, ...(status && { status }), ...(reason && { reason }), ...(waits.length > 0 && { waits }) };
+    const report = {
+      ...found,
+      ...(status && { status }),
+      ...(reason && { reason }),
+      ...(waits.length > 0 && { waits }),
+    };
+    return found.spec.encryptionKeyId === undefined ? report : decryptReport(this.#context.connection, report);
   }
 
   async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
     const options = takeOptions(given, 'task.payload()');
     const values = LargeValues.of(this.#context);
-    return (await readPayload(await this.#describe(options), (blob) => values.load(blob, options))) as Payload;
+    const payload = await readPayload(await this.#describe(options), (blob) => values.load(blob, options));
+    return (await decryptPayload(this.#context.connection.keyring, { payload })) as Payload;
   }
 
   /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */
@@ -189,12 +206,12 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
           if (taskId === undefined) throw error;
           return finalStatuses.wait({ taskId, call, origin: 'joined', waiter });
         });
-      if (status.outcome === 'lost') return await this.#nameSkippedUndos(status, { signal });
-      if (status.resultBlob === undefined || result === 'reference') return status;
-      return await LargeValues.of(this.#context).loadResult(status, {
-        timeoutMs: Number.POSITIVE_INFINITY,
-        ...call.request,
-      });
+      const { connection } = this.#context;
+      if (status.outcome === 'lost') return decryptStatus(connection, await this.#nameSkippedUndos(status, { signal }));
+      if (result === 'reference') return status;
+      if (status.resultBlob === undefined) return decryptStatus(connection, status);
+      const limits = { timeoutMs: Number.POSITIVE_INFINITY, ...call.request };
+      return decryptStatus(connection, await LargeValues.of(this.#context).loadResult(status, limits));
     } finally {
       call.dispose();
       const resuming = endWait();
@@ -245,7 +262,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     if (status !== undefined) throw finished(this.taskId, status, 'To run it again, use "reeve tasks retry".');
     if (state === 'running') return;
     // A task that a worker has handed back waits only for its backoff.
-    if (retry?.suspended !== undefined && retry.suspended.missingChange === undefined) {
+    if (retry?.suspended !== undefined && (retry.suspended.missingChange ?? retry.awaitsKeySince) === undefined) {
       if (retry.notBefore <= Date.now()) return;
       const isLimited = retry.suspended.steps !== undefined;
       const advice = `${isLimited ? 'Raise the limits of its step' : 'Send it the signal that it waits for'}, or cancel it.`;
@@ -324,7 +341,6 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   async sendSignal(name: string, payload?: unknown, given: SignalOptions = {}): Promise<SignalReceipt> {
     const { id, by, wait: reference, ...options } = takeOptions(given, 'task.sendSignal()', SIGNAL_OPTIONS);
     const { taskId } = this;
-    const { connection, layout } = this.#context;
     const author = shortText(by, 'by');
     const sender = findSender(given) ?? { source: 'sdk', ...author };
     const to = parseWait(reference);
@@ -332,20 +348,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const key = id ?? findRequestId(given);
     const address = { to, isBare: id === undefined && to === undefined, submittedAt: this.#submittedAt };
     const inline = { ...parseSignal(name, payload, key), ...author, sender, ...address };
-    const values = LargeValues.of(this.#context);
-    const send = (signal: Parameters<SignalStore['send']>[1], limits: CallOptions) =>
-      connection.run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), limits);
-    const sendLarge = async ({ signal, noteUploaded }: Uploads) => {
-      const target = { taskId, what: 'signal payload', inlineMax: SIGNAL_BYTES_MAX } as const;
-      const payloadBlob = await values.store(inline.payload, target, options);
-      if (payloadBlob === undefined) return send(inline, options);
-      noteUploaded();
-      return send({ ...inline, payload: undefined, payloadBlob }, { ...options, signal });
-    };
-    const sending = values.blobs.isInline(inline.payload, SIGNAL_BYTES_MAX)
-      ? send(inline, options)
-      : withUploads(this.#context, options, sendLarge);
-    const result = await sending.catch((error: unknown) =>
+    const result = await this.#sendEncrypted(inline, options).catch((error: unknown) =>
       this.#findArchived(error, options).then(() => 'finished' as const),
     );
     // Without an `id`, only this call's own try can have sent it, before a lost reply.
@@ -356,12 +359,45 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     throw finished(taskId, status, 'Only a waiting or running task accepts signals.');
   }
 
+  /** Sends a signal with the key of its task. The store refuses any other form before it writes, and names that key. */
+  async #sendEncrypted(signal: OutgoingSignal, options: CallOptions): Promise<SendResult> {
+    const { connection, acceptsSenderKeys: ofSender = false } = this.#context;
+    const { payload } = signal;
+    if (isEncrypted(payload)) return this.#send({ ...signal, encryption: { keyId: payload.key, ofSender } }, options);
+    // A large payload would be in the blob store before that refusal.
+    const first = LargeValues.of(this.#context).blobs.isInline(payload, SIGNAL_BYTES_MAX)
+      ? await this.#send(signal, options)
+      : { taskKeyId: (await this.#describe(options)).spec.encryptionKeyId };
+    if (typeof first === 'string' || !('taskKeyId' in first)) return first;
+    const { taskKeyId: keyId } = first;
+    if (keyId === undefined) return this.#send(signal, options);
+    if (connection.keyring === undefined) return first;
+    const encrypted = await encryptSignal(connection.keyring, keyId, payload);
+    return this.#send({ ...signal, payload: encrypted, encryption: { keyId } }, options);
+  }
+
+  #send(inline: OutgoingSignal, options: CallOptions): Promise<SendResult> {
+    const { taskId } = this;
+    const { connection, layout } = this.#context;
+    const values = LargeValues.of(this.#context);
+    const send = (signal: OutgoingSignal, limits: CallOptions) =>
+      connection.run((client, request) => new SignalStore(client, layout).send(taskId, signal, request), limits);
+    if (values.blobs.isInline(inline.payload, SIGNAL_BYTES_MAX)) return send(inline, options);
+    return withUploads(this.#context, options, async ({ signal, noteUploaded }) => {
+      const target = { taskId, what: 'signal payload', inlineMax: SIGNAL_BYTES_MAX } as const;
+      const payloadBlob = await values.store(inline.payload, target, options);
+      if (payloadBlob === undefined) return send(inline, options);
+      noteUploaded();
+      return send({ ...inline, payload: undefined, payloadBlob }, { ...options, signal });
+    });
+  }
+
   async steps(given?: CallOptions): Promise<TaskSteps> {
     const options = takeOptions(given, 'task.steps()');
     const target = { layout: this.#context.layout, taskId: this.taskId };
     const read: TreeRead<TaskSteps> = (client, request) =>
       readSteps(client, target, request).catch(ignoreCodes('task_unknown'));
-    return this.#readLiveOrArchived(read, toArchivedSteps, options);
+    return decryptReport(this.#context.connection, await this.#readLiveOrArchived(read, toArchivedSteps, options));
   }
 
   stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
@@ -369,12 +405,11 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   async *#stream<Value>(name: string, options: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
-    for await (const events of new StreamReader(this.#toStreamSource('reference'), {
-      ...options,
-      streams: [name],
-    }).read()) {
-      for (const event of events)
-        if (event.type === 'chunk' || event.type === 'reset') yield event as StreamEvent<Value>;
+    const { connection } = this.#context;
+    const reader = new StreamReader(this.#toStreamSource('reference'), { ...options, streams: [name] });
+    for await (const events of reader.read()) {
+      const own = events.filter(({ type }) => type === 'chunk' || type === 'reset');
+      yield* (connection.decrypts ? await decryptBatch(connection.keyring, own) : own) as readonly StreamEvent<Value>[];
     }
   }
 
@@ -404,7 +439,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
 
   /** Like `events`, in batches. For Reeve's own processes. */
   readEvents(options: StateEventOptions): AsyncGenerator<readonly FollowedEvent[], void> {
-    return new StreamReader({ ...this.#toStreamSource('value'), submittedAt: this.#submittedAt }, options).read();
+    const reader = new StreamReader({ ...this.#toStreamSource('value'), submittedAt: this.#submittedAt }, options);
+    return decryptEvents(this.#context.connection, reader.read());
   }
 
   async createToken(options: TokenOptions = {}): Promise<string> {

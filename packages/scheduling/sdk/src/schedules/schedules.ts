@@ -6,6 +6,7 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import { type AuditedCall, audited, toAuthor } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { decryptReport, encryptSpec } from '../encryption/tasks.ts';
 import { UsedIdFinder } from '../history/used-ids.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { readTaskFates } from '../results/task-fates.ts';
@@ -86,11 +87,16 @@ export class Schedules {
   async put(name: string, request: AnyScheduleRequest, given: PutOptions = {}): Promise<PutReport> {
     const { by: author, ...options } = takeOptions(given, 'schedules.put()', ['by']);
     const by = parseAuthor(author);
-    const schedule = await buildSchedule(name, request);
+    const schedule = await this.#encrypt(await buildSchedule(name, request));
     return this.#audited(
       { action: 'schedule.put', call: 'schedules.put()', by: by[0], object: `schedule:${name}`, isChange: isChanged },
       () => this.#change(name, options, (context, before) => putSchedule({ ...context, by }, schedule, { before })),
     );
+  }
+
+  /** The name is the scope, so that applying an unchanged schedule changes nothing. */
+  async #encrypt(schedule: Schedule): Promise<Schedule> {
+    return { ...schedule, task: await encryptSpec(this.#connection.keyring, schedule.task, schedule.name) };
   }
 
   /** Lists the names of all schedules, sorted. */
@@ -102,21 +108,23 @@ export class Schedules {
   /** Lists all schedules, sorted by name. */
   async list(given?: CallOptions): Promise<readonly ScheduleReport[]> {
     const options = takeOptions(given, 'schedules.list()');
-    return this.#run(options, async (store, library, scan) => {
+    const reports = await this.#run(options, async (store, library, scan) => {
       const found = await store.read(await store.names());
       return buildReports(
         found.filter((stored) => stored !== undefined),
         { library, scan, ticks: 1 },
       );
     });
+    return decryptReport(this.#connection, reports);
   }
 
   /** Returns one schedule. Rejects with `schedule_unknown`. */
   async get(name: string, given?: CallOptions): Promise<ScheduleReport> {
     const options = takeOptions(given, 'schedules.get()');
-    return this.#run(options, async (store, library, scan) =>
+    const report = await this.#run(options, async (store, library, scan) =>
       buildOneReport(await readExisting(store, name), { library, scan, ticks: TICKS_SHOWN }),
     );
+    return decryptReport(this.#connection, report);
   }
 
   /** Returns the next run times, in milliseconds since the epoch. */
@@ -235,7 +243,7 @@ export class Schedules {
   ): Promise<readonly ApplyReport[]> {
     const options = takeOptions(given, 'schedules.apply()', ['by', 'source', 'conflicts', 'prune', 'mode']);
     const by = parseAuthor(options.by);
-    const wanted = await buildSchedules(requests);
+    const wanted = await Promise.all((await buildSchedules(requests)).map((schedule) => this.#encrypt(schedule)));
     return this.#audited(
       {
         action: 'schedule.apply',

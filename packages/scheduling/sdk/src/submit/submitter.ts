@@ -19,6 +19,8 @@ import { ChildPins } from '../children/child-pins.ts';
 import { type InheritedOptions, ParentOptions } from '../children/parent-options.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { encryptSignal } from '../encryption/signals.ts';
+import { encryptSpec, isSamePlaintext, needsEncryption } from '../encryption/tasks.ts';
 import { isNewId, UsedIdFinder, type UsedIds } from '../history/used-ids.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { LargeValues } from '../values/large-values.ts';
@@ -272,7 +274,9 @@ export class Submitter {
     options: OrderedCallOptions,
     parent: TaskId | undefined,
   ): Promise<readonly Placed[]> {
-    const own = parent === undefined ? requested : await this.#toChildren(requested, parent, options);
+    const plain = parent === undefined ? requested : await this.#toChildren(requested, parent, options);
+    const { keyring } = this.#connection;
+    const own = plain.some(({ spec }) => needsEncryption(keyring, spec)) ? await this.#encrypt(plain) : plain;
     // The tasks of one call have the same parent.
     const tasks = own[0]?.spec.pinnedTo === undefined ? own : await this.#childPins.confirm(own);
     try {
@@ -284,6 +288,28 @@ export class Submitter {
     } catch (error) {
       throw inDoubt(error, tasks);
     }
+  }
+
+  #encrypt(tasks: readonly OwnTask[]): readonly OwnTask[] | Promise<readonly OwnTask[]> {
+    const { keyring } = this.#connection;
+    const withSpec = async ({ sent, ...task }: OwnTask, encrypting: TaskSpec | Promise<TaskSpec>): Promise<OwnTask> => {
+      const spec = await encrypting;
+      if (sent?.signal.payload === undefined) return { ...task, spec, ...(sent && { sent }) };
+      const payload = await encryptSignal(keyring, spec.encryptionKeyId, sent.signal.payload);
+      return { ...task, spec, sent: { ...sent, signal: { ...sent.signal, payload } } };
+    };
+    const encrypt = (task: OwnTask) => {
+      const mayRepeat = task.id !== 'made' || task.spec.parent !== undefined;
+      try {
+        const spec = encryptSpec(keyring, task.spec, mayRepeat ? task.taskId : undefined);
+        return spec instanceof Promise || task.sent !== undefined ? withSpec(task, spec) : { ...task, spec };
+      } catch (error) {
+        // A throw would leave the promises of the earlier tasks without a handler.
+        return Promise.reject(error);
+      }
+    };
+    const encrypted = tasks.map(encrypt);
+    return encrypted.some((task) => task instanceof Promise) ? Promise.all(encrypted) : (encrypted as OwnTask[]);
   }
 
   /** A task that is in the tree is not written either, because retention could delete it just before the write. */
@@ -301,7 +327,8 @@ export class Submitter {
     const values = LargeValues.of({ connection: this.#connection, layout: this.#layout });
     for (const { taskId, spec } of tasks) {
       const run = archived.get(taskId);
-      if (run !== undefined && !(await isSameTask([run.spec, spec], values, options))) throw idTakenError(taskId);
+      if (run !== undefined && !(await isSameTask([run.spec, spec], values, options)))
+        throw idTakenError(taskId, run.spec);
     }
     return tasks.map(({ taskId }) => (used.has(taskId) ? { taskId, how: 'found' } : (placed.next().value as Placed)));
   }
@@ -374,7 +401,7 @@ export class Submitter {
     for (const [at, { taskId, spec }] of tasks.entries()) {
       const known = specs[at];
       if (known?.kind !== 'found') continue;
-      if (!(await isSameTask([known.value, spec], values, options))) throw idTakenError(taskId);
+      if (!(await isSameTask([known.value, spec], values, options))) throw idTakenError(taskId, known.value);
       // A task written by an earlier try of this call has the same submit time.
       if (existing.get(taskId) === 'first try' || known.value.submittedAt !== spec.submittedAt) found.add(taskId);
     }
@@ -506,6 +533,7 @@ function asChild(task: OwnTask, parent: TaskId, inherited: InheritedOptions): Ow
   if (retainMs !== undefined && spec.retainMs === undefined) Object.assign(spec, { retainMs, inheritsRetain: true });
   if (ancestors !== undefined && ancestors.length > 0) spec.ancestors = ancestors;
   if (pinnedTo !== undefined) spec.pinnedTo = pinnedTo;
+  if (inherited.encryptionKeyId !== undefined) spec.encryptionKeyId ??= inherited.encryptionKeyId;
   if (inherited.sensitive !== undefined && spec.work.kind === 'handler')
     spec.sensitive = [...new Set([...(spec.sensitive ?? []), ...inherited.sensitive])];
   return { ...task, spec };
@@ -544,10 +572,11 @@ function inDoubt(error: unknown, [task, ...more]: readonly OwnTask[]): unknown {
   return new ReeveError({ ...error.facts, taskId, advice }, error.message, { cause: error });
 }
 
-function idTakenError(taskId: TaskId): ReeveError {
+/** It names the key of the stored task, with which a client of the HTTP API encrypts its payload again after a rotation. */
+function idTakenError(taskId: TaskId, { encryptionKeyId }: TaskSpec): ReeveError {
   const advice = 'Omit the id to submit a new task, or rerun the existing one with "reeve tasks retry".';
   return new ReeveError(
-    { code: 'task_exists', taskId, advice },
+    { code: 'task_exists', taskId, ...(encryptionKeyId !== undefined && { encryptionKeyId }), advice },
     `Task ${taskId} already exists with a different spec.`,
   );
 }
@@ -605,13 +634,19 @@ export function resolveBatchMax(options: SubmitManyOptions): number {
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
-/** Like `isSame`, and also accepts a large payload whose keys are in another order. That takes a download. */
+/** Like `isSame`, and also accepts a large payload whose keys are in another order, or one that is encrypted differently. */
 export async function isSameTask(
   [a, b]: readonly [TaskSpec, TaskSpec],
   values: LargeValues,
   options: CallOptions,
 ): Promise<boolean> {
   if (isSame(a, b)) return true;
+  if ((a.encryptionKeyId ?? b.encryptionKeyId) !== undefined) {
+    const toOptions = ({ encryptionKeyId: _, ...spec }: TaskSpec) => ({ ...spec, work: a.work });
+    const toWork = ({ work }: TaskSpec) =>
+      toComparableWork((a.restarted ?? b.restarted) === undefined ? work : withInput(work, null));
+    return isSame(toOptions(a), toOptions(b)) && isSamePlaintext([toWork(a), toWork(b)], values, options);
+  }
   const toBare = (spec: TaskSpec) => ({ ...spec, work: withInput(spec.work, null) });
   return isSame(toBare(a), toBare(b)) && isSameLargeInput([a.work, b.work], values, options);
 }

@@ -27,6 +27,7 @@ import {
   validateSpec,
   type Work,
 } from '@reeve/tasks';
+import { requireKeyId } from '../encryption/keyring.ts';
 import { parseCost } from '../options/cost.ts';
 import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, parseShard, toFanOutRequest } from '../options/fan-out.ts';
@@ -101,7 +102,10 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
   if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
     throw invalid(`Invalid trace ${quoteValue(task.trace)}.`, 'Use "link" or "child".');
   const absolute = task.runAt !== undefined && plain.notBefore !== 0 ? ({ isAbsolute: true } as const) : undefined;
-  const full = Object.assign(plain, absolute, parseRareOptions(task, work));
+  const { encryptionKeyId: keyId } = task;
+  const encrypted =
+    keyId === undefined ? undefined : { encryptionKeyId: requireKeyId(keyId, '`encryptionKeyId`', 'invalid_task') };
+  const full = Object.assign(plain, absolute, encrypted, parseRareOptions(task, work));
   const spec = withKeepOrder(task.debounce === undefined ? full : withDebounce(full, task), task);
   const valid = validated(work.kind === 'handler' ? markExplicit(spec, task) : spec);
   return isFanOut(task) ? buildSpec(toFanOutRequest(task, work), now) : valid;

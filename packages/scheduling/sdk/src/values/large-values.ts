@@ -4,6 +4,7 @@ import { BlobClient, BlobError, type BlobWaits, type StoreOptions } from '@reeve
 import type { BlobReference, Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { NodeKeyring } from '../encryption/node-cipher.ts';
 import { ReeveError } from '../reeve-error.ts';
 
 const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
@@ -58,6 +59,10 @@ export class LargeValues {
       onProgress,
       waits,
     });
+  }
+
+  get keyring(): NodeKeyring | undefined {
+    return this.#connection.keyring;
   }
 
   /** Returns undefined if the value stays inline. @throws ReeveError */

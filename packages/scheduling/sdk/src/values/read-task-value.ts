@@ -1,5 +1,7 @@
 import { type BlobReference, findEntryBlob } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import { getSession } from '../connection/session-access.ts';
+import { decryptStored } from '../encryption/tasks.ts';
 import type { Reeve } from '../reeve.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskReport } from '../results/task-handle.ts';
@@ -10,7 +12,12 @@ import { readPayload } from './read-payload.ts';
 type ValueRequest = CallOptions & { readonly part: 'payload' | 'result' | { readonly step: string } };
 
 /** Returns one value of a task in full, whether it is inline or in the blob store. */
-export async function readTaskValue(
+export async function readTaskValue(reeve: Reeve, report: TaskReport, request: ValueRequest): Promise<unknown> {
+  // A report keeps a value whose key is missing, but a caller that asks for the value gets the error.
+  return decryptStored(getSession(reeve).connection, await readValue(reeve, report, request));
+}
+
+async function readValue(
   reeve: Reeve,
   { taskId, spec, status }: TaskReport,
   { part, ...options }: ValueRequest,

@@ -5,6 +5,7 @@ import { findValue, type Layout, type TaskId, type TaskStatus } from '@reeve/tas
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { decryptReport } from '../encryption/tasks.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { ProgressReader, type ProgressTold } from '../results/progress-reader.ts';
 import { taskIdOf } from '../submit/task-id.ts';
@@ -78,8 +79,8 @@ export class ChangeFeed {
       for (;;) {
         const armed = await this.#arm(call);
         try {
-          yield* this.#catchUp({ kind: 'armed', at: Date.now() }, call);
-          yield* this.#drain(armed, call);
+          for (const changes of [this.#catchUp({ kind: 'armed', at: Date.now() }, call), this.#drain(armed, call)])
+            for await (const change of changes) yield decryptReport(this.#connection, change);
         } finally {
           await armed.disarm();
         }

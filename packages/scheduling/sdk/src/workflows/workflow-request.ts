@@ -86,6 +86,11 @@ function resolveSteps(workflow: Workflow, library: Library): Workflow {
 function resolveTask(template: Step['task'], library: Library): Step['task'] {
   const request = library.withPlaceholders(template) as unknown as TaskRequest;
   checkTask(request);
+  if (request.encryptionKeyId !== undefined)
+    throw invalid(
+      'A step cannot have "encryptionKeyId".',
+      'Set it on the workflow, which stores what its steps get and return.',
+    );
   const task = resolveOptions(template);
   const { payload, nested } = library.splitPayload(task);
   if (nested === undefined) return task;

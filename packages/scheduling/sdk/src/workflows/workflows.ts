@@ -4,6 +4,7 @@ import type { ChildTask, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { decryptReport } from '../encryption/tasks.ts';
 import { takeOptions } from '../options/known-options.ts';
 import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage } from '../query/task-list.ts';
@@ -87,13 +88,14 @@ export class Workflows {
   async get(taskId: string, given: CallOptions = {}): Promise<WorkflowReport> {
     const options = takeOptions(given, 'workflows.get()');
     const task = await this.#options.task(taskId).describe(options);
-    return buildWorkflowReport(task, {
+    const report = await buildWorkflowReport(task, {
       session: this.#options,
       options,
       // History also has the step tasks that a retry of a live workflow has replaced.
       listChildren: (parent) => this.#listChildren(parent, options, task.archived ? 'listWithArchived' : 'list'),
       readSteps: (parent) => this.#options.task(parent).steps(options),
     });
+    return task.spec.encryptionKeyId === undefined ? report : decryptReport(this.#options.connection, report);
   }
 
   /**

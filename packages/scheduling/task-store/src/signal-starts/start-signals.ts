@@ -48,6 +48,7 @@ export interface Mailbox {
   readonly taskId: TaskId;
   /** Undefined if the task does not exist. */
   readonly submittedAt: number | undefined;
+  readonly encryptionKeyId?: string | undefined;
   /** Of its folder of signals. Undefined if it has none. */
   readonly version: number | undefined;
   readonly names: readonly string[];
@@ -63,9 +64,11 @@ export async function readMailbox(
     readOutlines(client, [layout.task(taskId)], options),
     client.multiRead(parts, options),
   ]);
+  const spec = findValue(toSpecResult(task));
   return {
     taskId,
-    submittedAt: findValue(toSpecResult(task))?.submittedAt,
+    submittedAt: spec?.submittedAt,
+    encryptionKeyId: spec?.encryptionKeyId,
     version: folder !== undefined && 'stat' in folder ? folder.stat.version : undefined,
     names: toChildren(listing as ReadResult) ?? [],
   };

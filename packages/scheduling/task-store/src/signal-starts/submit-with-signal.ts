@@ -52,6 +52,8 @@ export interface SignalledSubmit extends SignalledTask {
 export type SignalledOutcome =
   | { readonly kind: 'sent'; readonly taskId: TaskId; readonly submittedAt: number | undefined }
   | { readonly kind: 'full' | 'audit_full' | 'id_taken'; readonly taskId: TaskId }
+  /** The holder is encrypted, and the signal is not. */
+  | { readonly kind: 'key_required'; readonly taskId: TaskId; readonly keyId: string }
   | { readonly kind: 'conflict' | 'behind' };
 
 /** Makes one try to signal the holder of a key, or else to submit the task with the signal pending. Idempotent. */
@@ -74,6 +76,9 @@ export async function submitWithSignal(
   if (own.submittedAt !== undefined && !(isJoining && holder.taskId === taskId)) return { kind: 'id_taken', taskId };
   if (found?.task === 'finished' && holder?.names.some(isStartSignal) && !mayOvertake) return { kind: 'behind' };
   const recipient = isJoining ? holder : own;
+  const keyId = recipient.encryptionKeyId;
+  if (keyId !== undefined && spec.encryptionKeyId === undefined && submit.signal.payload !== undefined)
+    return { kind: 'key_required', taskId: recipient.taskId, keyId };
   const pending = recipient.names.filter((name) => parseSignalName(name) && !parseAnswerName(name));
   if (pending.length >= SIGNALS_PENDING_MAX) return { kind: 'full', taskId: recipient.taskId };
   if (recipient.version === undefined) await addBucket(client, layout.signals, recipient.taskId);

@@ -70,6 +70,8 @@ export interface WaitingReason {
     | 'awaiting_signal'
     | 'awaiting_children'
     | 'awaiting_blob'
+    | 'encryption_key_missing'
+    | 'encryption_required'
     | 'step_limited'
     | 'queue_paused'
     | 'handler_paused'
@@ -109,7 +111,18 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   const isInLine = reason.code === 'next_in_line' || reason.code === 'slots_busy';
   const change = isInLine ? toTaskProgress(task.retry).wake?.missingChange : undefined;
   if (change !== undefined) return describeMissingChange(change);
-  return (isInLine ? describeBlobWait(task, workers) : undefined) ?? reason;
+  return (isInLine ? (describeKeyWait(task) ?? describeBlobWait(task, workers)) : undefined) ?? reason;
+}
+
+function describeKeyWait({ spec: { encryptionKeyId }, retry }: WaitingTask): WaitingReason | undefined {
+  if (retry?.awaitsKeySince === undefined) return undefined;
+  if (encryptionKeyId === undefined) {
+    const message =
+      'the task is not encrypted, and its last worker runs only encrypted tasks; start a worker without a default key id, or cancel the task and submit it with a key';
+    return { code: 'encryption_required', message };
+  }
+  const message = `the last worker lacked the encryption key "${encryptionKeyId}"; give it to the workers, or cancel the task with --force if the key was deleted`;
+  return { code: 'encryption_key_missing', message };
 }
 
 /** Explains the wait of a task whose last worker could not move one of its large values. */
@@ -178,6 +191,9 @@ function describeWait(task: WaitingTask, workers: readonly BusyWorker[], now: nu
   const { spec, retry, isWoken } = task;
   const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
   if (notBefore <= now || isWoken === true) return undefined;
+  const keyWait = describeKeyWait(task);
+  if (keyWait !== undefined)
+    return { ...keyWait, message: `${keyWait.message}; the next try is in ${formatWait(notBefore - now)}` };
   const { wake } = toTaskProgress(retry);
   if (wake?.steps?.[0] !== undefined) return describeStepWait(task, workers, now);
   if (wake === undefined) return describeDeferral(retry) ?? notDue(notBefore, retry, now);

@@ -1,4 +1,5 @@
 import { decodeCanceller } from '../records/canceller.ts';
+import { cutText } from '../records/encrypted.ts';
 import {
   type Assignment,
   type Cancellation,
@@ -52,7 +53,8 @@ export function historyWith(
 
 function abbreviate(message: string): string {
   const line = message.trim().replaceAll(/\s+/g, ' ');
-  return line.length <= MESSAGE_LENGTH_MAX ? line : `${line.slice(0, MESSAGE_LENGTH_MAX - 1)}…`;
+  const start = line.length <= MESSAGE_LENGTH_MAX ? line : cutText(line, MESSAGE_LENGTH_MAX - 1);
+  return start === line ? line : `${start}…`;
 }
 
 /** Returns a task's finished attempts, oldest first. */

@@ -41,6 +41,8 @@ export interface RetryRecord {
   readonly keeps?: readonly string[];
   /** The task has received its cancellation, which therefore does not end this wait. */
   readonly cleaningUp?: true;
+  /** Since when workers have handed the task back, because they lack its key or it has none. */
+  readonly awaitsKeySince?: number;
   /** With `suspended`: the handler has restarted, so the next attempt pays the task's cost again. */
   readonly beginsRun?: true;
   /** With `suspended`: the start of the attempt that the next one continues. */

@@ -23,6 +23,8 @@ export interface WorkerRecord {
   readonly pinnedHandlers?: readonly string[];
   /** It takes only the tasks that are pinned to its release. */
   readonly pinnedOnly?: true;
+  /** Set if an HTTP worker has encryption keys. With `required`, it runs only encrypted tasks. */
+  readonly encryption?: 'optional' | 'required';
   /** Includes `commands` if it may run commands. */
   readonly runs: readonly ('handlers' | 'commands')[];
   /** `draining`: it finishes its tasks and takes no new ones. */

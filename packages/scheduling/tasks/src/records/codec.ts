@@ -111,6 +111,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     fairnessKey: spec.fairnessKey,
     tags,
     sensitive: spec.sensitive,
+    encryptionKeyId: spec.encryptionKeyId,
     schedule,
     parent,
     ancestors: spec.ancestors,

@@ -82,6 +82,7 @@ const spec = z.object({
     .exactOptional(),
   keepOrder: z.literal(true).exactOptional(),
   sensitive: z.array(z.string()).exactOptional(),
+  encryptionKeyId: z.string().exactOptional(),
   handlerOnce: quietWrite,
   defaultsWrite: quietWrite
     .unwrap()
@@ -279,6 +280,7 @@ const retry = z.object({
   suspended: wakeConditions.exactOptional(),
   keeps: z.array(z.string()).exactOptional(),
   cleaningUp: z.literal(true).exactOptional(),
+  awaitsKeySince: count.exactOptional(),
   beginsRun: z.literal(true).exactOptional(),
   startedAt: z.number().exactOptional(),
   lastError: error.exactOptional(),
@@ -335,6 +337,7 @@ const worker = z.object({
   declared: z.record(z.string(), declaredOptions).exactOptional(),
   pinnedHandlers: z.array(z.string()).exactOptional(),
   pinnedOnly: z.literal(true).exactOptional(),
+  encryption: z.enum(['optional', 'required']).exactOptional(),
   runs: z.array(z.enum(['handlers', 'commands'])),
   phase: z.enum(['accepting', 'draining']),
   labels: strings,

@@ -161,6 +161,8 @@ export interface TaskSpec {
   readonly tags?: Tags;
   /** The paths that the console masks, besides those that workers have declared for its handler. */
   readonly sensitive?: readonly string[];
+  /** The key with which all its values and texts are encrypted. It never changes. */
+  readonly encryptionKeyId?: string;
   /** The schedule and tick that submitted it. */
   readonly schedule?: ScheduleTick;
   /** The task that submitted it. */

@@ -1,3 +1,4 @@
+import { isEncrypted } from '../records/encrypted.ts';
 import { ANY_KEY, MASK } from './sensitive-paths.ts';
 
 /** The keys that lead to a sensitive value. Arrays on the way are traversed. No keys mean the whole value. */
@@ -16,7 +17,8 @@ export interface TaskMasks {
  */
 export function maskValue(value: unknown, paths: readonly KeyPath[]): unknown {
   if (paths.length === 0 || value === null || value === undefined) return value;
-  if (paths.some((path) => path.length === 0)) return MASK;
+  // The paths cannot be found in an encrypted value, and its reader may have the key.
+  if (paths.some((path) => path.length === 0) || isEncrypted(value)) return MASK;
   if (typeof value !== 'object') return value;
   if (Array.isArray(value)) {
     const inner = descendToItems(paths);

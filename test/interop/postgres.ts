@@ -12,8 +12,9 @@ const SERVER_USER = 'postgres';
 
 const isRoot = process.getuid?.() === 0;
 
-/** Returns the bin directory of the newest PostgreSQL. */
+/** Returns the bin directory of Debian's newest PostgreSQL, unless `REEVE_POSTGRES_BIN` names another. */
 export function binaries(): string {
+  if (process.env.REEVE_POSTGRES_BIN) return process.env.REEVE_POSTGRES_BIN;
   const versions = readdirSync(POSTGRES).sort((a, b) => Number(b) - Number(a));
   return join(POSTGRES, versions[0] as string, 'bin');
 }

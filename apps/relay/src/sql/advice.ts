@@ -2,9 +2,17 @@ import { codeOf, messageOf } from '@reeve/base';
 
 /** By the error codes of PostgreSQL and MySQL, or by the message of an error without one. */
 const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
-  [/^(42P01|42703|ER_NO_SUCH_TABLE|ER_BAD_FIELD_ERROR)$/, 'Create the tables that "reeve outbox schema" prints.'],
   [
-    /^(42501|ER_(TABLE|COLUMN|DB)ACCESS_DENIED_ERROR)$/,
+    /^(42P01|3F000|ER_NO_SUCH_TABLE)$/,
+    'Create the tables that "reeve outbox schema" prints. If they exist under another name or schema, set `table` (--table SCHEMA.NAME).',
+  ],
+  [/^(42703|ER_BAD_FIELD_ERROR)$/, 'Give the tables the columns that "reeve outbox schema" prints.'],
+  [
+    /^42501$/,
+    'Grant the database user USAGE on the schema, and SELECT, INSERT, UPDATE and DELETE on the outbox table and its owner table. With row-level security, each also needs "CREATE POLICY relay ON table TO user USING (true)", and no restrictive policy for that user.',
+  ],
+  [
+    /^ER_(TABLE|COLUMN|DB)ACCESS_DENIED_ERROR$/,
     'Grant the database user SELECT, INSERT, UPDATE and DELETE on the outbox table and its owner table.',
   ],
   [

@@ -12,8 +12,14 @@ export interface RowTarget {
 
 /** What differs between PostgreSQL and MySQL. A statement has no parameters, so it passes through any pooler. */
 export interface Driver {
-  /** Runs one statement in a transaction of its own. `signal` is aborted at the deadline. */
-  run(sql: string, signal: AbortSignal): Promise<readonly SqlRow[]>;
+  /** The schema of a table whose name has none, if the URL names one. */
+  readonly schema?: string | undefined;
+  /**
+   * Runs one statement in a transaction of its own. `signal` is aborted at the deadline.
+   *
+   * @param tables text literals with the quoted names of the tables. The statement fails if it may not see all their rows.
+   */
+  run(sql: string, signal: AbortSignal, tables: readonly string[]): Promise<readonly SqlRow[]>;
   close(): Promise<void>;
   quoteName(name: string): string;
   /** The text with these hexadecimal UTF-8 bytes. */
@@ -24,7 +30,7 @@ export interface Driver {
   toAgeMs(time: string): string;
   /** An `UPDATE` that visits only the rows with these `seq`s, under any plan. It would wait for any other that is uncommitted. */
   toUpdate(target: RowTarget, assignments: string): string;
-  /** Like `toUpdate`. */
+  /** Like `toUpdate`. Its result has a row if a trigger or rule has kept one. */
   toDelete(target: RowTarget): string;
   /** The most rows of one `RowTarget`. */
   readonly targetRowsMax: number;

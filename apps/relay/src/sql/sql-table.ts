@@ -47,10 +47,11 @@ export class SqlTable implements OutboxTable {
 
   /** @param name the result of `parseTableName` */
   constructor(driver: Driver, name: string) {
-    const quote = (dotted: string) => dotted.split('.').map(driver.quoteName).join('.');
+    const [table = '', schema = driver.schema] = name.split('.').reverse();
+    const prefix = schema === undefined ? '' : `${driver.quoteName(schema)}.`;
     this.#driver = driver;
-    this.#rows = quote(name);
-    this.#owner = quote(`${name}${OWNER_SUFFIX}`);
+    this.#rows = prefix + driver.quoteName(table);
+    this.#owner = prefix + driver.quoteName(table + OWNER_SUFFIX);
   }
 
   async readOwner(): Promise<Owner | undefined> {
@@ -121,7 +122,13 @@ export class SqlTable implements OutboxTable {
   async remove(rows: readonly RowKey[]): Promise<void> {
     for (const some of chunk(rows, this.#driver.targetRowsMax)) {
       const ids = some.map(({ id }) => this.#quote(id)).join();
-      await this.#run(this.#driver.toDelete(this.#toTarget(some, `id IN (${ids})`)));
+      const [kept] = await this.#run(this.#driver.toDelete(this.#toTarget(some, `id IN (${ids})`)));
+      if (kept === undefined) continue;
+      // Without this error, the row would lose its receipt, and be submitted again and again.
+      throw new OutboxError(
+        { code: 'database_unavailable', advice: 'Remove the trigger or rule that intercepts DELETE on the table.' },
+        `The outbox table still has the row with seq ${kept.seq} after its deletion`,
+      );
     }
   }
 
@@ -215,7 +222,8 @@ export class SqlTable implements OutboxTable {
       deadline.abort(new CodedError({ code: 'no_response' }, `no response within ${STATEMENT_MS / 1_000} s`));
     const timer = setTimeout(expire, STATEMENT_MS);
     try {
-      return await untilAborted(() => this.#driver.run(sql, deadline.signal), deadline.signal);
+      const tables = [this.#rows, this.#owner].map(this.#quote);
+      return await untilAborted(() => this.#driver.run(sql, deadline.signal, tables), deadline.signal);
     } catch (error) {
       const advice = adviseOn(error);
       const reason = withoutPasswords(messageOf(error) || (codeOf(error) ?? 'unknown error'));

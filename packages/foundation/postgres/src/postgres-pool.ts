@@ -11,8 +11,8 @@ export class PostgresPool {
   readonly #servers: readonly (readonly pg.Pool[])[];
   #current: pg.Pool | undefined;
 
-  constructor({ servers }: PostgresTargets, config: pg.PoolConfig) {
-    const shared = { ...config, ...(servers.length > 1 && { onConnect: requirePrimary }) };
+  constructor({ servers, needsPrimary }: PostgresTargets, config: pg.PoolConfig) {
+    const shared = { ...config, ...(needsPrimary && { onConnect: requirePrimary }) };
     this.#servers = servers.map((transports) => transports.map((one) => createPool({ ...shared, ...one })));
   }
 

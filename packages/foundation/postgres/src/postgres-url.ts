@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import tls from 'node:tls';
 import { isLoopback, messageOf } from '@reeve/base';
 import type pg from 'pg';
@@ -11,6 +12,7 @@ const HOST_AND_PORT = /^(?:\[(.*)\]|([^:]*))(?::(.*))?$/;
 const DEFAULT_HOSTS = ['localhost', '/var/run/postgresql'];
 const CONNECT_SECONDS = 5;
 const BINDINGS = ['disable', 'prefer', 'require'];
+const TLS_VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
 
 /** The transports that each `sslmode` tries, in order. `no-verify` is node-postgres's name for `require`. */
 const TRANSPORTS = new Map<string, readonly ('plain' | 'tls')[]>([
@@ -23,20 +25,37 @@ const TRANSPORTS = new Map<string, readonly ('plain' | 'tls')[]>([
   ['verify-full', ['tls']],
 ]);
 
-/** The supported parameters. Each defaults to the variable `PG<NAME>`. */
-const PARAMETERS = [
-  ...(['host', 'hostaddr', 'port', 'dbname', 'user', 'password', 'options', 'application_name'] as const),
-  ...(['connect_timeout', 'target_session_attrs', 'channel_binding', 'ssl', 'sslmode', 'sslnegotiation'] as const),
-  ...(['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'sslcrl', 'uselibpqcompat'] as const),
+/** The parameters that are read, and the variables of libpq that they default to. */
+const PARAMETERS = {
+  ...{ host: 'PGHOST', hostaddr: 'PGHOSTADDR', port: 'PGPORT', dbname: 'PGDATABASE', user: 'PGUSER' },
+  ...{ password: 'PGPASSWORD', options: 'PGOPTIONS', application_name: 'PGAPPNAME' },
+  ...{ connect_timeout: 'PGCONNECT_TIMEOUT', target_session_attrs: 'PGTARGETSESSIONATTRS' },
+  ...{ channel_binding: 'PGCHANNELBINDING', sslmode: 'PGSSLMODE', sslnegotiation: 'PGSSLNEGOTIATION' },
+  ...{ sslrootcert: 'PGSSLROOTCERT', sslcert: 'PGSSLCERT', sslkey: 'PGSSLKEY', sslcrl: 'PGSSLCRL' },
+  ...{ ssl_min_protocol_version: 'PGSSLMINPROTOCOLVERSION', ssl_max_protocol_version: 'PGSSLMAXPROTOCOLVERSION' },
+  ...{ ssl: undefined, sslpassword: undefined, uselibpqcompat: undefined },
+};
+
+/** Parameters with which libpq refuses some servers. To ignore them would connect to those. */
+const UNSUPPORTED_CHECKS = [
+  { name: 'require_auth', variable: 'PGREQUIREAUTH', values: /./, instead: 'channel_binding=require' },
+  { name: 'gssencmode', variable: 'PGGSSENCMODE', values: /^require$/, instead: 'sslmode=verify-full' },
+  { name: 'sslcertmode', variable: 'PGSSLCERTMODE', values: /^require$/, instead: 'sslmode=verify-full' },
+  { name: 'sslcrldir', variable: 'PGSSLCRLDIR', values: /./, instead: 'sslcrl' },
+  { name: 'requirepeer', variable: 'PGREQUIREPEER', values: /./, instead: "the permissions of the socket's directory" },
 ];
 
-type Parameters = Readonly<Partial<Record<(typeof PARAMETERS)[number], string>>>;
+type Parameters = Readonly<Partial<Record<keyof typeof PARAMETERS, string>>>;
 
 export interface PostgresTargets {
   /** The servers in the order in which to try them, each with its transports in that order. */
   readonly servers: readonly (readonly pg.PoolConfig[])[];
-  /** The names of the parameters that have no effect. */
+  /** Whether to skip a server that is read-only. */
+  readonly needsPrimary: boolean;
+  /** The names of the parameters that have no effect on a connection. */
   readonly ignored: readonly string[];
+  /** Prisma's parameter for the schema of the application's tables. */
+  readonly schema?: string | undefined;
 }
 
 /**
@@ -46,32 +65,89 @@ export interface PostgresTargets {
  */
 export function parsePostgresUrl(url: string, env: NodeJS.ProcessEnv): PostgresTargets {
   const given = splitUrl(url);
-  if (given.has('service'))
-    throw invalidUrl('service files are not supported', 'Name the host and database in the URL.');
-  const parameters: Parameters = Object.fromEntries(
-    PARAMETERS.map((name) => [name, given.get(name) || env[`PG${name.toUpperCase()}`] || undefined]),
-  );
-  const { host, hostaddr, port = '', user, password, dbname, options, application_name, sslnegotiation } = parameters;
-  const { channel_binding: binding = 'disable' } = parameters;
-  if (!BINDINGS.includes(binding)) throw invalidUrl('unknown channel_binding', `Use one of: ${BINDINGS.join(', ')}.`);
+  const parameters = readParameters(given, env);
+  const { user, password, dbname, options, application_name, target_session_attrs: session } = parameters;
+  const binding = choose(parameters, 'channel_binding', BINDINGS) ?? 'disable';
+  const negotiation = choose(parameters, 'sslnegotiation', ['postgres', 'direct']) ?? 'postgres';
   const needsBinding = binding === 'require';
   const shared = {
     ...{ user, password, database: dbname, options, application_name },
-    ...(sslnegotiation === 'direct' && ({ sslnegotiation } as const)),
     enableChannelBinding: binding !== 'disable',
     ...(needsBinding && { Client: ChannelBoundClient }),
-    connectionTimeoutMillis: 1_000 * (Math.max(0, Number(parameters.connect_timeout)) || CONNECT_SECONDS),
+    connectionTimeoutMillis: 1_000 * toConnectSeconds(parameters.connect_timeout),
   };
-  const ports = port.split(',');
-  const servers = ((host ?? hostaddr)?.split(',') ?? DEFAULT_HOSTS).map((name, at) => {
-    const server = { ...shared, host: hostaddr?.split(',')[at] || name, port: toPort(ports[at] ?? ports[0]) };
-    const mode = chooseSslMode(parameters, server.host);
-    const transports = listTransports(mode, server.host).filter((one) => !needsBinding || one === 'tls');
-    return transports.map((one) => ({ ...server, ssl: one === 'tls' && toTlsOptions(parameters, mode, name) }));
+  const servers = listAddresses(parameters).map(({ name, ...address }) => {
+    const mode = chooseSslMode(parameters, address.host);
+    const transports = listTransports(mode, address.host);
+    if (negotiation === 'direct' && TRANSPORTS.get(mode)?.includes('plain'))
+      throw invalidUrl('sslnegotiation=direct needs TLS', 'Remove it, or use sslmode=require or verify-full.');
+    return transports
+      .filter((one) => !needsBinding || one === 'tls')
+      .map(
+        (one): pg.PoolConfig => ({
+          ...{ ...shared, ...address, ssl: one === 'tls' && toTlsOptions(parameters, mode, name) },
+          sslnegotiation: one === 'tls' ? negotiation : 'postgres',
+        }),
+      );
   });
   if (servers.every((transports) => transports.length === 0))
     throw invalidUrl('channel_binding=require needs TLS', 'Remove it, or connect over TCP without sslmode=disable.');
-  return { servers, ignored: [...given.keys()].filter((name) => !Object.hasOwn(parameters, name)) };
+  const asksForPrimary = session === 'read-write' || session === 'primary';
+  const isUsed = (name: string) =>
+    name === 'target_session_attrs' ? asksForPrimary || session === 'any' : Object.hasOwn(PARAMETERS, name);
+  return {
+    servers,
+    needsPrimary: asksForPrimary || servers.length > 1,
+    ignored: [...given.keys()].filter((name) => !isUsed(name)),
+    schema: given.get('schema') || undefined,
+  };
+}
+
+function readParameters(given: ReadonlyMap<string, string>, env: NodeJS.ProcessEnv): Parameters {
+  const read = (name: string, variable: string | undefined) =>
+    given.get(name) || (variable && env[variable]) || undefined;
+  if (given.has('service') || (env.PGSERVICE && !(given.get('host') && given.get('dbname'))))
+    throw invalidUrl('service files (service, PGSERVICE) are not supported', 'Name the host and database in the URL.');
+  for (const { name, variable, values, instead } of UNSUPPORTED_CHECKS) {
+    if (values.test(read(name, variable) ?? ''))
+      throw invalidUrl(`${name} (${variable}) cannot be enforced`, `Remove it, and use ${instead}.`);
+  }
+  // `ssl` is another spelling of `sslmode`, so it overrides that variable too.
+  const variables = { ...PARAMETERS, ...(given.get('ssl') && { sslmode: undefined }) };
+  return Object.fromEntries(Object.entries(variables).map(([name, variable]) => [name, read(name, variable)]));
+}
+
+function choose<const Value extends string>(
+  parameters: Parameters,
+  name: keyof Parameters,
+  values: readonly Value[],
+): Value | undefined {
+  const given = parameters[name]?.toLowerCase();
+  const value = values.find((one) => one.toLowerCase() === given);
+  if (given !== undefined && value === undefined)
+    throw invalidUrl(`unknown ${name}`, `Use one of: ${values.join(', ')}.`);
+  return value;
+}
+
+/** `host` is what to connect to, and `name` is what the certificate must have. */
+function listAddresses({ host, hostaddr, port = '' }: Parameters) {
+  const [addresses, ports] = [hostaddr?.split(','), port.split(',')];
+  const names = host?.split(',') ?? addresses ?? DEFAULT_HOSTS;
+  if ((addresses ?? names).length !== names.length || (ports.length > 1 && ports.length !== names.length))
+    throw invalidUrl(
+      'the lists of host, hostaddr and port differ in length',
+      'Give one of each per host, or one port.',
+    );
+  return names.map((name, at) => {
+    const address = addresses?.[at] || name || 'localhost';
+    return { name: name || address, host: address, port: toPort(ports[at] ?? ports[0]) };
+  });
+}
+
+/** For libpq, zero means no limit. Here every wait has one. */
+function toConnectSeconds(text = '0'): number {
+  if (!Number.isFinite(Number(text))) throw invalidUrl('connect_timeout is not a number', 'Give seconds, such as 10.');
+  return Math.max(0, Number(text)) || CONNECT_SECONDS;
 }
 
 function splitUrl(url: string): ReadonlyMap<string, string> {
@@ -115,8 +191,7 @@ function chooseSslMode({ sslmode, ssl, sslrootcert, sslcert, sslnegotiation }: P
   if (ssl === '0' || ssl === 'false') return 'disable';
   if (ssl === 'no-verify') return ssl;
   const wantsTls = ssl || sslrootcert || sslcert || sslnegotiation === 'direct';
-  // `pg` reads an empty host as localhost.
-  return wantsTls || !isLoopback(host || 'localhost') ? 'verify-full' : 'prefer';
+  return wantsTls || !isLoopback(host) ? 'verify-full' : 'prefer';
 }
 
 function toTlsOptions(parameters: Parameters, mode: string, host: string): tls.ConnectionOptions {
@@ -133,6 +208,10 @@ function toTlsOptions(parameters: Parameters, mode: string, host: string): tls.C
   const checksName = mode === 'verify-full' || ca === undefined;
   return {
     ...{ ca, cert: read('sslcert'), key: read('sslkey'), crl: read('sslcrl'), passphrase: parameters.sslpassword },
+    // With `hostaddr`, `pg` would send no name, and hosted databases route by it.
+    ...(isIP(host) === 0 && { servername: host }),
+    minVersion: choose(parameters, 'ssl_min_protocol_version', TLS_VERSIONS),
+    maxVersion: choose(parameters, 'ssl_max_protocol_version', TLS_VERSIONS),
     rejectUnauthorized: mode.startsWith('verify-') || (ca !== undefined && mode !== 'no-verify'),
     checkServerIdentity: (_, certificate) => (checksName ? tls.checkServerIdentity(host, certificate) : undefined),
   };

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { ChannelBoundClient } from '../src/channel-bound-client.ts';
 import { parsePostgresUrl } from '../src/postgres-url.ts';
 
 test.each([
@@ -25,6 +26,11 @@ test.each([
   ['postgres://%2Frun%2Fdb/shop?sslmode=require', [{ host: '/run/db', ssl: false }]],
   ['postgres://db?hostaddr=192.0.2.1&connect_timeout=20', [{ host: '192.0.2.1', connectionTimeoutMillis: 20_000 }]],
   ['postgres://db/shop?options=-c+search_path%3Djobs', [{ options: '-c search_path=jobs' }]],
+  [
+    'postgres://db?hostaddr=192.0.2.1&ssl_min_protocol_version=TLSv1.3',
+    [{ ssl: { servername: 'db', minVersion: 'TLSv1.3' } }],
+  ],
+  ['postgres://%2Frun%2Fdb/shop?sslnegotiation=direct', [{ ssl: false, sslnegotiation: 'postgres' }]],
   ['postgres:///shop', [{ host: 'inherited' }]],
 ])('parsePostgresUrl() reads %s', (url, servers) => {
   expect(parsePostgresUrl(url, { PGHOST: 'inherited' }).servers.map(([first]) => first)).toMatchObject(servers);
@@ -62,6 +68,36 @@ test('parsePostgresUrl() reports unknown parameters, and rejects invalid values 
     '@db/shop?sslrootcert=/missing',
     '@db/shop?channel_binding=on',
     '@db/shop?channel_binding=require&sslmode=disable',
+    '@db/shop?sslnegotiation=direct&sslmode=prefer',
+    '@db/shop?sslnegotiation=yes',
+    '@db/shop?ssl_min_protocol_version=1.3',
+    '@db/shop?connect_timeout=10s',
+    '@/shop?host=a,b,c&port=1,2',
+    '@a,b/shop?hostaddr=192.0.2.1',
+    '@db/shop?require_auth=scram-sha-256',
+    '@db/shop?gssencmode=require',
+    '@db/shop?sslcrldir=/etc/crl',
   ])
     expect(() => parsePostgresUrl(`postgres://ada:hunter${rest}`, {})).toThrow(/^Cannot use(?!.*hunter)/);
+});
+
+test("parsePostgresUrl() reads libpq's variables, which the URL overrides", () => {
+  const read = (url: string, env: NodeJS.ProcessEnv) => parsePostgresUrl(url, env).servers[0]?.[0];
+  expect(read('postgres://db', { PGCHANNELBINDING: 'require', PGDATABASE: 'shop' })).toMatchObject({
+    Client: ChannelBoundClient,
+    database: 'shop',
+  });
+  expect(read('postgres://db?ssl=true', { PGSSLMODE: 'disable' })?.ssl).toMatchObject({ rejectUnauthorized: true });
+  expect(() => read('postgres://db/shop', { PGREQUIREAUTH: 'scram-sha-256' })).toThrow('PGREQUIREAUTH');
+  expect(() => read('postgres://', { PGSERVICE: 'shop' })).toThrow('PGSERVICE');
+  expect(read('postgres://db/shop?gssencmode=disable', { PGSERVICE: 'other' })?.host).toBe('db');
+});
+
+test.each([
+  ['db', false, []],
+  ['a,b', true, []],
+  ['db?target_session_attrs=read-write', true, []],
+  ['a,b?target_session_attrs=standby', true, ['target_session_attrs']],
+])('parsePostgresUrl() decides whether %s must be a primary', (rest, needsPrimary, ignored) => {
+  expect(parsePostgresUrl(`postgres://${rest}`, {})).toMatchObject({ needsPrimary, ignored });
 });

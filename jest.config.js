@@ -54,7 +54,7 @@ const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.t
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
   ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 'languages-values', 's3'],
-  ...['backup-stores', 'http-runtimes', 'nextjs', 'outbox', 'outbox-chaos', 'single-sign-on'],
+  ...['backup-stores', 'minio', 'http-runtimes', 'nextjs', 'outbox', 'outbox-chaos', 'single-sign-on'],
 ].map((name) => `test/interop/${name}.test.ts`);
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */

@@ -66,6 +66,8 @@ export class FakeS3 {
       if (request.headers['content-md5'] !== createHash('md5').update(data).digest('base64'))
         return refuse(400, 'InvalidRequest')(request, response);
       this.objects.set(key, data);
+      const encryption = request.headers['x-amz-server-side-encryption'];
+      if (encryption !== undefined) response.setHeader('x-amz-server-side-encryption', encryption);
       return response.end();
     }
     const data = key === '' ? this.#list(searchParams.get('prefix') ?? '') : this.objects.get(key);

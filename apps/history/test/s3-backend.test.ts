@@ -38,6 +38,11 @@ describe('parseS3Location()', () => {
     expect(() => parseS3Location(url, KEYS)).toThrow(expect.objectContaining({ code: 'blob_store_unusable' }));
   });
 
+  test('refuses virtual addressing with an IP address', () => {
+    const url = 's3://shop?endpoint=http://127.0.0.1:9000&addressing=virtual';
+    expect(() => parseS3Location(url, KEYS)).toThrow('host name');
+  });
+
   test('refuses half of a pair of keys', () => {
     expect(() => parseS3Location('s3://data', { AWS_ACCESS_KEY_ID: 'id' })).toThrow('AWS_SECRET_ACCESS_KEY is not set');
   });
@@ -66,6 +71,12 @@ describe('S3Backend', () => {
     expect(s3.requests[0]?.headers.authorization).toContain(name);
   });
 
+  test('fails an upload to a store that ignores the KMS key', async () => {
+    const s3 = await FakeS3.start();
+    s3.script.push((_, response) => response.end());
+    await expect(writeBlob(s3.open('&kms-key=a'), 'a', VALUE)).rejects.toMatchObject({ code: 'NotEncrypted' });
+  });
+
   test('trusts a private CA from the URL or from AWS_CA_BUNDLE, and otherwise names both', async () => {
     const authority = new CertificateAuthority();
     const both = readFileSync(authority.issue({ subject: '/CN=s3' }).both);
@@ -78,6 +89,7 @@ describe('S3Backend', () => {
   test.each<[string, RequestListener]>([
     ['SlowDown', refuse(503, 'SlowDown')],
     ['RequestTimeout', refuse(400, 'RequestTimeout')],
+    ['the status 408 of Cloud Storage', (_, response) => response.writeHead(408).end()],
     ['an error with the status 200', refuse(200, 'InternalError')],
     ['a reset', (request) => request.socket.destroy()],
   ])('repeats a request after %s', async (_, fault) => {

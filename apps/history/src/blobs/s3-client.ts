@@ -8,7 +8,7 @@ import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { AwsV4Signer } from 'aws4fetch';
 import type { BlobContent, BlobUpload } from './blob-content.ts';
 import { S3Credentials } from './s3-credentials.ts';
-import { S3Error, toResponseError } from './s3-error.ts';
+import { requireKmsEncryption, S3Error, toResponseError } from './s3-error.ts';
 import { S3Exchange } from './s3-exchange.ts';
 import type { S3Location } from './s3-location.ts';
 
@@ -99,7 +99,10 @@ export class S3Client {
     const data = Buffer.concat([start, await readUpTo(rest, VALUE_BYTES_MAX)]);
     await rest.return();
     const isError = isMarkup && /<(Error|html)[\s>]/i.test(data.toString('latin1', 0, 1_000));
-    if (statusCode >= 200 && statusCode < 300 && !isError) return { bytes: data.length, chunks: [data] };
+    if (statusCode >= 200 && statusCode < 300 && !isError) {
+      requireKmsEncryption(request.headers ?? {}, response);
+      return { bytes: data.length, chunks: [data] };
+    }
     const error = toResponseError(response, { method, region: this.#region, xml: data.toString('utf8', 0, 10_000) });
     if (error.code === 'RequestTimeTooSkewed') this.#skewMs = Date.parse(received.date ?? '') - Date.now() || 0;
     throw error;

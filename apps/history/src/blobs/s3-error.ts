@@ -29,8 +29,19 @@ export function toResponseError(
       : `The bucket is in the region ${actual}: add region=${actual} to --blobs.`;
   const message = (Message || xml.replace(/<[^>]*>/g, ' ')).replace(/\s+/g, ' ').trim();
   return new S3Error(
-    { code, isTransient: status >= 500 || status === 429 || TRANSIENT_CODES.includes(code) },
+    { code, isTransient: status >= 500 || status === 408 || status === 429 || TRANSIENT_CODES.includes(code) },
     `S3 answered ${method} with ${status} ${code}: ${message.slice(0, 200).replace(/\.?$/, '.')} ${advice}`.trim(),
+  );
+}
+
+/** A store without AWS's key service may ignore the request for a key, and store the object without it. */
+export function requireKmsEncryption(sent: Readonly<Record<string, string>>, { headers }: IncomingMessage): void {
+  const name = 'x-amz-server-side-encryption';
+  if (!sent[name]?.startsWith('aws:kms') || headers[name]?.includes('aws:kms')) return;
+  const advice = 'Remove "sse" and "kms-key" from the URL, and give the bucket a default key.';
+  throw new S3Error(
+    { code: 'NotEncrypted', isTransient: false },
+    `S3 did not confirm the encryption with KMS. ${advice}`,
   );
 }
 

@@ -65,12 +65,15 @@ export function parseS3Location(url: string, env: NodeJS.ProcessEnv, option = '-
   const addressing = query.get('addressing') ?? (custom || /[^a-z\d-]/.test(bucket) ? 'path' : 'virtual');
   if (addressing !== 'path' && addressing !== 'virtual')
     throw invalid(`The addressing of ${option} must be "path" or "virtual"`);
+  const bucketUrl = addressing === 'path' ? `${endpoint}/${bucket}/` : `${endpoint.replace('://', `://${bucket}.`)}/`;
+  if (!URL.canParse(bucketUrl))
+    throw invalid(`The virtual addressing of ${option} needs an endpoint with a host name`, 'Use addressing=path.');
   const { hostname, pathname } = new URL(endpoint);
   const namesBucket = Boolean(custom) && (pathname.endsWith(`/${bucket}`) || hostname.startsWith(`${bucket}.`));
   return {
     name: `s3://${bucket}${path}/`,
     bucket,
-    bucketUrl: addressing === 'path' ? `${endpoint}/${bucket}/` : `${endpoint.replace('://', `://${bucket}.`)}/`,
+    bucketUrl,
     endpointAsBucketUrl: namesBucket ? `${endpoint}/` : undefined,
     prefix: `${path}/`.slice(1),
     region,

@@ -29,6 +29,7 @@ import {
   type TaskSpec,
   toAnswerName,
 } from '@reeve/tasks';
+import { toInboxItem } from './audit/inbox-items.ts';
 import { hashEntryName } from './entry-hash.ts';
 import type { FamilyTask } from './families/family-task.ts';
 import { addPlainFolders } from './initialise.ts';
@@ -261,7 +262,7 @@ export class SignalStore {
     const auditRequest = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
     parts.push(
       ...[receipt, ...bareReceipts].map((name) => ({ op: 'create', path: `${folder}/${name}`, data: null }) as const),
-      { op: 'create', path: `${inboxPath}/s-`, data: auditRequest, mode: 'persistent_sequential' },
+      toInboxItem(inboxPath, auditRequest),
     );
     return (await this.#write(taskId, parts, options)) ? 'sent' : undefined;
   }

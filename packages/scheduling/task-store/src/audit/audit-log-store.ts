@@ -28,6 +28,7 @@ import { listFolders } from '../journal-folders.ts';
 import { findUncopied, readAuditLists } from '../migration/audit-lists.ts';
 import { DATA_VERSION, readDataRecord } from '../migration/data-version.ts';
 import { readAll } from '../read-records.ts';
+import { sortInboxItems, toItemKey } from './inbox-items.ts';
 import { toSignalEntry } from './signal-entry.ts';
 
 /** With the pages that it rewrites, a move must fit into one transaction. */
@@ -83,9 +84,12 @@ export class AuditLogStore {
       this.#client,
       inboxes.map(({ path }) => path),
     );
-    // Sequence numbers have a fixed width, so they sort as text.
     return inboxes.flatMap(({ name, kind, path }, at) =>
-      (listings[at] ?? []).toSorted().map((item) => ({ path: `${path}/${item}`, kind, isTrusted: name !== 'claimed' })),
+      sortInboxItems(listings[at] ?? []).map((item) => ({
+        path: `${path}/${item}`,
+        kind,
+        isTrusted: name !== 'claimed',
+      })),
     );
   }
 
@@ -209,8 +213,7 @@ export class AuditLogStore {
   }
 }
 
-/** A transaction can send many signals, which then differ only in their inbox and their sequence number. */
+/** A transaction can send many signals, which then differ only in their inbox and their name. */
 function toSignalId({ path, isTrusted }: InboxItem, { ctime, czxid }: Record<'ctime' | 'czxid', number>): string {
-  const sequence = path.slice(-10).replaceAll(/\D/g, '');
-  return `s-${ctime.toString(36)}-${czxid.toString(36).padStart(11, '0')}-${isTrusted ? 'v' : 'c'}${sequence}`;
+  return `s-${ctime.toString(36)}-${czxid.toString(36).padStart(11, '0')}-${isTrusted ? 'v' : 'c'}${toItemKey(path)}`;
 }

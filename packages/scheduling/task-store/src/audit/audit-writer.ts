@@ -6,6 +6,7 @@ import type { Coordination } from '@reeve/client';
 import { AUDIT_INBOXES, type AuditInbox, type Layout } from '@reeve/tasks';
 import { type AuditEntry, type AuditEvent, AuditTally, encodeAuditEntries, isCounted } from '@reeve/tasks/audit';
 import { addPlainFolders } from '../initialise.ts';
+import { toInboxItem } from './inbox-items.ts';
 
 /** The longest that a change waits for its entry. */
 const WAIT_MS_MAX = 2_000;
@@ -120,10 +121,8 @@ export class AuditWriter {
         else if (stat.numChildren >= INBOX_ITEMS_MAX) return 'too many entries are waiting for a primary';
         this.#allowances.set(inbox, BATCHES_PER_CHECK);
       }
-      const data = encodeAuditEntries(batch);
-      const created = await client
-        .create(`${path}/b-`, data, { mode: 'persistent_sequential' })
-        .catch(ignoreCodes('no_node'));
+      const item = toInboxItem(path, encodeAuditEntries(batch));
+      const created = await client.create(item.path, item.data, { mode: item.mode }).catch(ignoreCodes('no_node'));
       this.#allowances.set(inbox, created === undefined ? 0 : (this.#allowances.get(inbox) ?? 0) - 1);
       return created === undefined ? 'the inbox is missing' : undefined;
     } catch (error) {

@@ -13,6 +13,7 @@ import {
   subscriptionMark,
   type TaskId,
 } from '@reeve/tasks';
+import { toInboxItem } from '../audit/inbox-items.ts';
 import type { Target } from '../families/family-task.ts';
 import { addPlainFolders } from '../initialise.ts';
 import { addBucket } from '../journal-folders.ts';
@@ -155,8 +156,7 @@ async function writeAudited(
     const [backlog] = await readAll(client, [path], options);
     if (backlog === undefined || !('data' in backlog)) await addPlainFolders(client, layout.signalAuditFolders);
     else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
-    const entry = { op: 'create', path: `${path}/s-`, data, mode: 'persistent_sequential' } as const;
-    return (await writeOne(client, [...parts, entry], options)) === undefined ? 'sent' : 'conflict';
+    return (await writeOne(client, [...parts, toInboxItem(path, data)], options)) === undefined ? 'sent' : 'conflict';
   };
   if (sender.source !== 'http') return write('claimed');
   // A console without the operator role cannot vouch for its callers.

@@ -23,7 +23,8 @@ export type LoginStep =
 
 const CNONCE_BYTES = 24;
 const NO_SASL =
-  'the server does not support SASL logins. If it runs with --allow-anonymous, connect without the "sasl:" ' +
+  'the server does not support SASL logins with DIGEST-MD5. Apache ZooKeeper needs a SASL authProvider and, since ' +
+  '3.9.6, -Dzookeeper.fips-mode=false. If a coordinator runs with --allow-anonymous, connect without the "sasl:" ' +
   'credential: unset REEVE_AUTH, or omit the auth option';
 const md5: Md5 = (bytes) => createHash('md5').update(bytes).digest();
 
@@ -38,7 +39,7 @@ export class SaslLogin {
     this.#cnonce = cnonce;
   }
 
-  /** Processes the next server token. */
+  /** Processes the next server token, which is null for a refusal. Before the challenge, the server has seen no credential. */
   take(token: Buffer | null): LoginStep {
     if (token === null)
       return failed(this.#proof === undefined ? NO_SASL : 'the server rejected the user name or password');

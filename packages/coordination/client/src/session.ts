@@ -324,8 +324,7 @@ export class Session implements ConnectionHandler {
   }
 
   #onSaslResponse(login: SaslLogin, err: number, reader: Reader): void {
-    if (err !== ERRORS.ok.code) return this.#failAuthentication('the server rejected the user name or password');
-    const step = login.take(ops.sasl.reply.decode(reader).token);
+    const step = login.take(err === ERRORS.ok.code ? ops.sasl.reply.decode(reader).token : null);
     switch (step.kind) {
       case 'answer':
         return this.#send('sasl', SASL_XID, { token: step.token });

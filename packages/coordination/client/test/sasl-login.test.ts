@@ -63,6 +63,15 @@ describe('a session with SASL credentials', () => {
     await expect(connect({ servers: server.address, auth })).rejects.toMatchObject({ code: 'auth_failed' });
   });
 
+  test.each(['auth_failed', 'session_closed_require_sasl_auth'] as const)(
+    'names FIPS mode, and not the password, if the server answers the first message with %s',
+    async (error) => {
+      const server = new ScriptedServer({ request: (received, conversation) => conversation.refuse(received, error) });
+      await server.start();
+      await expect(connect({ servers: server.address, auth })).rejects.toThrow('zookeeper.fips-mode=false');
+    },
+  );
+
   test('fails if the server requires other credentials', async () => {
     const server = new ScriptedServer({
       request: (received, conversation) => conversation.refuse(received, 'session_closed_require_sasl_auth'),

@@ -35,7 +35,7 @@ async function side(start: (config: readonly string[]) => Promise<EngineProcess>
 }
 
 beforeAll(async () => {
-  apache = await side((config) => startApacheZooKeeper({ config, libraries: adminLibraries }));
+  apache = await side((config) => startApacheZooKeeper({ config, libraries: adminLibraries, isDirect: true }));
   ours = await side((config) => startReeveCoordinator({ config }));
 }, 90_000);
 afterAll(async () => {

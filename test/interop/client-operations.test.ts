@@ -131,6 +131,15 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     ]);
   });
 
+  test('multiRead() takes more operations than one request may have', async () => {
+    const path = await freshRoot();
+    await client.create(`${path}/2000`, null);
+    const results = await client.multiRead(
+      Array.from({ length: 2_001 }, (_, at) => ({ op: 'getData', path: `${path}/${at}` })),
+    );
+    expect([results.length, results.findIndex(({ ok }) => ok)]).toEqual([2_001, 2_000]);
+  });
+
   test('containers and TTL znodes are deleted automatically', async () => {
     const path = await freshRoot();
     await client.create(`${path}/container`, null, { mode: 'container' });

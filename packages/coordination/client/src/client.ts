@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { chunk, codeOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import {
   type Acl,
@@ -33,6 +33,7 @@ import type {
   Znode,
 } from './coordination.ts';
 import { type Call, Request } from './request.ts';
+import { MULTI_READ_PARTS_MAX } from './server-limits.ts';
 import { Session } from './session.ts';
 import { isFinal, type SessionState } from './session-state.ts';
 import { waitPatiently } from './stall-timers.ts';
@@ -180,6 +181,10 @@ export class Client implements Coordination {
     for (const { op, path } of parts) {
       const fault = validateArguments(path);
       if (fault !== undefined) return rejectInvalid(`multiRead ${op}`, path, fault);
+    }
+    if (parts.length > MULTI_READ_PARTS_MAX) {
+      const replies = chunk(parts, MULTI_READ_PARTS_MAX).map((some) => this.multiRead(some, options));
+      return Promise.all(replies).then((results) => results.flat());
     }
     const chroot = options.ignoreChroot === true ? new Chroot('') : this.#chroot;
     const body = parts.map((part) => wireRead(part, chroot));

@@ -168,7 +168,10 @@ export interface Coordination {
   multi(parts: readonly TransactionPart[], options?: RequestOptions): Promise<readonly TransactionResult[]>;
   /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
   partBytes?(part: TransactionPart): number;
-  /** Performs several reads atomically, in one request. For a list whose size in bytes is unknown, use `readMany`. */
+  /**
+   * Performs up to 1,000 reads atomically, in one request. A longer list is read in order, 1,000 at a time. For a list
+   * whose size in bytes is unknown, use `readMany`.
+   */
   multiRead(parts: readonly ReadPart[], options?: MultiReadOptions): Promise<readonly ReadResult[]>;
   /** Adds a persistent watch and resolves once the server has registered it. `listener` receives events in order. */
   watch(path: string, mode: AddWatchMode, listener: WatchListener, options?: RequestOptions): Promise<Watch>;

@@ -7,6 +7,7 @@ export * from './coordination.ts';
 export { endSession } from './end-session.ts';
 export { monotonicClock } from './monotonic-clock.ts';
 export { estimateDataBytes, type ReadManyOptions, readMany } from './read-many.ts';
+export { MULTI_BYTES_TARGET } from './server-limits.ts';
 export { isFinal, nextState, type SessionEvent, type SessionState } from './session-state.ts';
 export { waitPatiently } from './stall-timers.ts';
 export type { ClientTls } from './tls.ts';

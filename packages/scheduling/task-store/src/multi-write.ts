@@ -1,16 +1,16 @@
 import { eachLimited } from '@reeve/base';
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import { type Coordination, MULTI_BYTES_TARGET, type RequestOptions, type TransactionPart } from '@reeve/client';
 import type { Refusal } from '@reeve/tasks';
 import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
 
 /** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;
-/** The target size of one multi: half of the 1 MB request limit. */
-const MULTI_BYTES_TARGET = 512 * 1024;
+/** The size of a rare multi that is better not split: half of the 1 MB request limit. */
+const LARGE_MULTI_BYTES = 512 * 1024;
 /** The largest item that can be written at all, with room for a fence. */
 export const ITEM_BYTES_MAX = 1_000_000;
-/** Maximum concurrent multis per call. */
-export const REQUESTS_IN_FLIGHT = 4;
+/** Maximum concurrent multis per call. Full ones fill the client's window of 1 MiB. */
+export const REQUESTS_IN_FLIGHT = 16;
 /**
  * A multi reports only its first refusal, so each one costs a round trip. After this many, the other items are likely to be
  * refused too, as when a committed multi is repeated because its reply was lost.
@@ -204,17 +204,17 @@ function estimateBytes(part: TransactionPart): number {
   return PART_OVERHEAD_BYTES + Buffer.byteLength(part.path) + (('data' in part && part.data?.length) || 0);
 }
 
-/** How many operations of about the size of `parts` fit into one multi; at least 1. */
+/** How many operations of about the size of `parts` fit into one large multi; at least 1. */
 export function countFitting(client: Coordination, parts: readonly TransactionPart[]): number {
-  return Math.max(1, Math.floor(MULTI_BYTES_TARGET / measureParts(client, parts)));
+  return Math.max(1, Math.floor(LARGE_MULTI_BYTES / measureParts(client, parts)));
 }
 
-/** The longest prefix of `parts` that fits into one multi; at least one operation. */
+/** The longest prefix of `parts` that fits into one large multi; at least one operation. */
 export function takeFitting(client: Coordination, parts: readonly TransactionPart[]): readonly TransactionPart[] {
   let bytes = 0;
   const end = parts.findIndex((part) => {
     bytes += measureParts(client, [part]);
-    return bytes > MULTI_BYTES_TARGET;
+    return bytes > LARGE_MULTI_BYTES;
   });
   return end < 0 ? parts : parts.slice(0, Math.max(1, end));
 }

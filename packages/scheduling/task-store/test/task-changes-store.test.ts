@@ -101,7 +101,7 @@ describe('a change that is repeated after a lost reply', () => {
 
 test('writeMulti() splits by the encoded size that the client reports', async () => {
   const sizes: number[] = [];
-  const client = { partBytes: () => 2_200, multi: async (parts: unknown[]) => sizes.push(parts.length) };
+  const client = { partBytes: () => 275, multi: async (parts: unknown[]) => sizes.push(parts.length) };
   const items = Array.from({ length: 500 }, (_, n) => layout.task(idOf(n)));
   await writeMulti(client as unknown as Coordination, { items, toParts: (path) => [{ op: 'create', path }] });
   expect(sizes).toEqual([238, 238, 24]);

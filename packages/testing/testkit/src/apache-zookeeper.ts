@@ -2,11 +2,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type EngineOptions, EngineProcess } from './engine-process.ts';
 import { freePort } from './free-port.ts';
+import { thisBuild } from './reeve-build.ts';
 import { TestkitError } from './testkit-error.ts';
 
 /** Where Debian's zookeeper and libzookeeper-java packages put their jars. */
 const JARS = '/usr/share/java';
 const JAR_NAMES = ['zookeeper', 'zookeeper-jute', 'slf4j-api', 'slf4j-simple', 'metrics-core', 'snappy-java'];
+const LIMIT_PROXY = join(thisBuild.directory, 'packages/testing/testkit/src/limit-proxy.ts');
 const NETTY = ['buffer', 'codec', 'common', 'handler', 'resolver', 'transport', 'transport-native-epoll'];
 
 /** The additional jars that ZooKeeper's server and client need for TLS. */
@@ -28,26 +30,32 @@ export interface ApacheZooKeeperOptions extends EngineOptions {
   readonly properties?: readonly string[];
   /** Names of additional Debian jars, such as `adminLibraries`. */
   readonly libraries?: readonly string[];
+  /** Leaves out the proxy, for a test of the server's own ports or connections. */
+  readonly isDirect?: boolean;
 }
 
 /**
- * Starts an Apache ZooKeeper that is stopped after the test file. Needs Java and Debian's `libzookeeper-java`.
+ * Starts an Apache ZooKeeper that is stopped after the test file. Needs Java and Debian's `libzookeeper-java`. A proxy on
+ * its client port applies the limits of newer releases.
  *
  * @throws TestkitError `not_installed`
  */
 export async function startApacheZooKeeper(options: ApacheZooKeeperOptions = {}): Promise<EngineProcess> {
+  const port = await freePort();
+  const serverPort = options.isDirect ? port : await freePort();
+  const proxy = options.isDirect ? [] : [process.execPath, LIMIT_PROXY, String(port), String(serverPort)];
   const zookeeper = new EngineProcess({
     name: 'Apache ZooKeeper',
-    port: await freePort(),
-    options,
-    command: (configFile) => zooKeeperCommand(configFile, options),
+    port,
+    options: { ...options, config: [`clientPort=${serverPort}`, ...(options.config ?? [])] },
+    command: (configFile) => [...proxy, ...zooKeeperCommand(configFile, options)],
   });
   await zookeeper.start();
   return zookeeper;
 }
 
 /**
- * Returns the argv that runs Apache ZooKeeper with this `zoo.cfg`.
+ * Returns the argv that runs Apache ZooKeeper with this `zoo.cfg`. `ZOOKEEPER_CLASSPATH` selects another release.
  *
  * @throws TestkitError `not_installed`
  */
@@ -75,7 +83,7 @@ export function zooKeeperCommand(
   return [
     'java',
     '-cp',
-    [...jars, ...nettyJars].join(':'),
+    [process.env.ZOOKEEPER_CLASSPATH ?? [], jars, nettyJars].flat().join(':'),
     ...flags,
     ...properties.map((name) => `-D${name}`),
     main,

@@ -1,12 +1,10 @@
 import { codeOf } from '@reeve/base';
-import { ClientError, type Coordination, readMany, type TransactionPart } from '@reeve/client';
+import { ClientError, type Coordination, MULTI_BYTES_TARGET, readMany, type TransactionPart } from '@reeve/client';
 import { entryPrefix, parseDelay, type QueueLayout } from './queue-layout.ts';
 import { unwrapData } from './read-results.ts';
 
 /** Maximum items per move transaction and per multiRead. */
 const MOVED_MAX = 15;
-/** Maximum item data per move transaction, in bytes. */
-const MOVED_BYTES_MAX = 800_000;
 
 /** A move is a delete and a create. */
 const OPS_PER_ITEM = 2;
@@ -44,7 +42,7 @@ export async function moveDue(
 
 async function buildMoves(client: Coordination, layout: QueueLayout, names: readonly string[]) {
   const items = names.map((name) => ({ op: 'getData', path: `${layout.delayed}/${name}` }) as const);
-  const reads = await readMany(client, items, { bytesMax: MOVED_BYTES_MAX });
+  const reads = await readMany(client, items, { bytesMax: MULTI_BYTES_TARGET });
   const parts: TransactionPart[] = [];
   let bytes = 0;
   for (const [at, read] of reads.entries()) {
@@ -52,7 +50,7 @@ async function buildMoves(client: Coordination, layout: QueueLayout, names: read
     const znode = unwrapData(read, `${layout.delayed}/${name}`);
     if (znode === undefined) continue;
     bytes += znode.data.length;
-    if (parts.length > 0 && bytes > MOVED_BYTES_MAX) break;
+    if (parts.length > 0 && bytes > MULTI_BYTES_TARGET) break;
     const path = `${layout.entries}/${entryPrefix(parseDelay(name)?.priority ?? 0)}`;
     parts.push({ op: 'delete', path: `${layout.delayed}/${name}` });
     parts.push({ op: 'create', path, data: znode.data, mode: 'persistent_sequential' });

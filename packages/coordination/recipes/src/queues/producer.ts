@@ -1,5 +1,5 @@
 import type { Clock } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import { type Coordination, MULTI_BYTES_TARGET, type TransactionPart } from '@reeve/client';
 import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
@@ -12,8 +12,6 @@ import { WaiterQueue } from './waiter-queue.ts';
 
 /** Maximum items per transaction. */
 const PUT_MAX = 256;
-/** Maximum item data per transaction, safely below the 1 MiB request limit. */
-const PUT_BYTES_MAX = 800_000;
 
 /** An item to enqueue. */
 export interface PutRequest {
@@ -192,7 +190,7 @@ function batchSize(pending: readonly Pending<PutRequest, void>[], freeSlots: num
   let count = 0;
   for (const { request } of pending.slice(0, Math.min(PUT_MAX, freeSlots))) {
     bytes += request.data.length;
-    if (count > 0 && bytes > PUT_BYTES_MAX) break;
+    if (count > 0 && bytes > MULTI_BYTES_TARGET) break;
     count += 1;
   }
   return count;

@@ -1,6 +1,6 @@
 import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import { type Coordination, MULTI_BYTES_TARGET, type TransactionPart } from '@reeve/client';
 import { addBucket, failedMultiPart, measureParts } from '@reeve/task-store';
 import { type Layout, STREAM_TAKEN, type StreamFailure, type StreamWrite } from '@reeve/tasks';
 import { retryBackoff } from '../retry-backoff.ts';
@@ -12,7 +12,6 @@ const INTERVAL_MS = 10;
 /** Each task of a transaction costs a write, events and a read, so a transaction of many tasks gathers more chunks. */
 const INTERVAL_MS_PER_TASK = 0.2;
 const INTERVAL_MS_MAX = 40;
-const MULTI_BYTES_TARGET = 256 * 1024;
 /** About ten seconds. The poll of an HTTP worker waits for its writes, and has to end well within its lease. */
 const REFUSALS_MAX = { local: 10, remote: 5 };
 const FINAL_CODES: ReadonlySet<string | undefined> = new Set(['no_auth', 'stream_unreadable', 'not_initialisable']);

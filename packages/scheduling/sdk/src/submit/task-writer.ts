@@ -1,5 +1,5 @@
 import { onAbort } from '@reeve/base/signals';
-import type { Coordination, RequestOptions } from '@reeve/client';
+import { type Coordination, MULTI_BYTES_TARGET, type RequestOptions } from '@reeve/client';
 import { type EncodedTask, specBytes, TaskStore } from '@reeve/task-store';
 import { hasSerialKey, type Layout, type LinkedTask, type TaskId } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -22,9 +22,8 @@ interface Member {
   readonly reject: (error: unknown) => void;
 }
 
-/** The limits of one group. A larger one saves no more time, and delays its first task. */
+/** A larger group saves no more time, and delays its first task. */
 const GROUP_TASKS_MAX = 250;
-const GROUP_BYTES_MAX = 128 * 1024;
 
 export const NO_DUPLICATES: Duplicates = new Map();
 
@@ -60,10 +59,11 @@ export class TaskWriter {
   }
 
   #join(member: Member): void {
+    if (this.#groupBytes + member.task.data.length > MULTI_BYTES_TARGET) this.#flush();
     if (this.#group.length === 0) process.nextTick(this.#flush);
     this.#group.push(member);
     this.#groupBytes += member.task.data.length;
-    if (this.#group.length >= GROUP_TASKS_MAX || this.#groupBytes >= GROUP_BYTES_MAX) this.#flush();
+    if (this.#group.length >= GROUP_TASKS_MAX) this.#flush();
   }
 
   readonly #flush = (): void => {

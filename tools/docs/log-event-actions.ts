@@ -145,7 +145,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   metrics_names_full: 'Do not generate a queue or handler name per task. Use a tag, a key or the payload.',
   namespaces_not_served: CHECK_COORDINATOR,
   hold_ignored: 'Submit the task with the key that its handler passes to `RetryAfter`.',
-  namespace_unbounded: 'Set a quota with `reeve namespaces limit`. In `default`, give the queues a maximum backlog.',
+  namespace_unbounded: 'Let masters create znodes below `/zookeeper/quota`, or set a ZooKeeper quota on the root.',
   notices_not_delivered: 'See `reason`. The console may lack the `operator` role.',
   pin_not_recorded: 'Run `reeve access apply`.',
   once_not_recorded: 'Run `reeve access apply`.',

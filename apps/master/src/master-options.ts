@@ -25,9 +25,9 @@ export interface MasterOptions {
   readonly handOverAfterMs?: number;
   /** How long finished tasks are retained. Default: seven days. */
   readonly retainFinishedMs?: number;
-  /** Above this number of finished tasks, the oldest are deleted early. Default: 100,000; 50,000 on ZooKeeper. */
+  /** Above this number of finished tasks, the oldest are deleted early. Default: 100,000, or less by the capacity. */
   readonly retainFinishedMax?: number;
-  /** Above this total size of specs and results, the oldest are deleted early. Default: 512 MiB; 64 MiB on ZooKeeper. */
+  /** Above this total size of specs and results, the oldest are deleted early. Default: 512 MiB, or less by the capacity. */
   readonly retainFinishedBytes?: number;
   /** How long failed tasks are retained. The count and size limits apply to them separately. Default: 30 days. */
   readonly retainFailedMs?: number;

@@ -1,11 +1,8 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { silent } from '@reeve/base';
 import { ConfigPublisher } from '@reeve/configuration';
-import { NamespaceStore } from '@reeve/task-store';
-import { configPath, decodeFullQueues, Layout } from '@reeve/tasks';
+import { configPath, decodeFullQueues } from '@reeve/tasks';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
-import { inspectServer } from '../src/scheduling/server-capacity.ts';
-import { openClient, RestartableCoordinator, Stage } from './stage.ts';
+import { RestartableCoordinator, Stage } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();
 
@@ -32,26 +29,4 @@ test('a primary publishes a full queue until it drains, and withdraws the list w
   await expectFull({});
   await config.publish({ remove: ['backlogs/default', 'backlogs/other'] });
   await expectFull(null);
-});
-
-test('inspectServer() recognizes a coordinator that was too busy to send any event with content', async () => {
-  const { client, layout } = await Stage.open(coordinator, '/busy');
-  const facts = await inspectServer({ client, layout, suggested: 'zookeeper', maxBacklogs: new Map(), logger: silent });
-  expect(facts).toEqual({ server: 'reeve', capacityBytes: expect.any(Number) });
-});
-
-test('inspectServer() warns about an unbounded namespace, only on ZooKeeper', async () => {
-  await (await openClient(coordinator.address)).create('/chroot', null);
-  // A chroot hides the capacity, which ZooKeeper lacks.
-  const client = await openClient(`${coordinator.address}/chroot`);
-  const store = new NamespaceStore(client, '/warned');
-  for (const name of ['free', 'bounded']) await store.create(name);
-  await store.limit('bounded', { tasks: 10 });
-  const warnings: object[] = [];
-  const logger = { ...silent, warn: (facts: object) => void warnings.push(facts) };
-  for (const suggested of ['reeve', 'zookeeper'] as const) {
-    for (const root of ['/warned', '/warned/namespaces/free', '/warned/namespaces/bounded'])
-      await inspectServer({ client, layout: new Layout(root), suggested, maxBacklogs: new Map(), logger });
-  }
-  expect(warnings).toEqual(['default', 'free'].map((namespace) => ({ event: 'namespace_unbounded', namespace })));
 });

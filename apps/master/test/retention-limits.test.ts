@@ -6,15 +6,9 @@ import { RestartableCoordinator, Stage } from './stage.ts';
 
 const MEBIBYTE = 1024 * 1024;
 
-test('the default retention fills at most half of the default heap of Apache ZooKeeper', () => {
-  const { retainFinishedMax, retainFinishedBytes } = chooseRetentionLimits({}, 'zookeeper');
-  const [allowances, deletionLag, overheadPerTask] = [2, 2, 1_000];
-  expect(allowances * deletionLag * (retainFinishedBytes + retainFinishedMax * overheadPerTask)).toBeLessThan(500e6);
-});
-
-test('a configured limit applies on any server', () => {
-  const limits = chooseRetentionLimits({ retainFinishedBytes: 512 * MEBIBYTE }, 'zookeeper');
-  expect(limits).toEqual({ retainFinishedMax: 50_000, retainFinishedBytes: 512 * MEBIBYTE });
+test('a configured limit applies at any capacity', () => {
+  const limits = chooseRetentionLimits({ retainFinishedBytes: 512 * MEBIBYTE }, 400 * MEBIBYTE);
+  expect(limits).toMatchObject({ retainFinishedMax: 74_899, retainFinishedBytes: 512 * MEBIBYTE });
 });
 
 test("a primary recognizes Reeve's coordinator, and fits the defaults to its capacity", async () => {
@@ -31,6 +25,6 @@ test("a primary recognizes Reeve's coordinator, and fits the defaults to its cap
 });
 
 test('a large coordinator keeps the full defaults', () => {
-  const limits = chooseRetentionLimits({}, 'reeve', 8192 * MEBIBYTE);
-  expect(limits).toEqual({ retainFinishedMax: 100_000, retainFinishedBytes: 512 * MEBIBYTE });
+  const limits = chooseRetentionLimits({}, 8192 * MEBIBYTE);
+  expect(limits).toMatchObject({ retainFinishedMax: 100_000, retainFinishedBytes: 512 * MEBIBYTE });
 });

@@ -3,7 +3,7 @@ import { type Backoff, backoffMs, codeOf, deferred, type Logger, silent } from '
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, connect as openSession, type TransactionPart } from '@reeve/client';
 import { resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
-import { NamespaceStore, TaskStoreError } from '@reeve/task-store';
+import { NamespaceStore, TaskStoreError, toWriteLimit } from '@reeve/task-store';
 import { encodeOutboxZnode, Layout, namespaceAt, type OutboxReport, toOutboxPaths } from '@reeve/tasks';
 import { awaitElection, createOutbox, readEpoch, takeTable } from './election.ts';
 import type { OutboxTable } from './outbox-table.ts';
@@ -185,7 +185,8 @@ class Relay implements OutboxRelay {
     const { connect: servers, auth, tls } = this.#target;
     const { sessionTimeoutMs = DEFAULTS.sessionTimeoutMs } = this.#options;
     const settings = { servers, sessionTimeoutMs, auth, logger: this.#logger, ...(tls && { tls }) };
-    return openAt(this.#layout.root, (aclOf) => openSession({ ...settings, aclOf }));
+    const { root } = this.#layout;
+    return openAt(root, (aclOf) => openSession({ ...settings, aclOf, writeLimit: toWriteLimit(root) }));
   }
 
   #toPlace(client: Client): OutboxPlace {

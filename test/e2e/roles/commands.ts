@@ -110,6 +110,7 @@ const PROCESSES: readonly CommandRow[] = [
   ['console link', 'o'],
   ['console sign-out', 'o', 'nobody --namespace default', { exitCode: 3 }],
   ['coordinator status', `-${ALL}`],
+  ['coordinator capacity', ALL],
   ['coordinator members list', `-${ALL}`],
   ['migrate', 'o', '--from {connect} --to {connect} --path /reeve/locks --dry-run --verify', { refusal: /--to-auth/ }],
 ];

@@ -9,4 +9,4 @@ export {
 } from './ensemble-view.ts';
 export { type HeldCertificate, listCertificateProblems } from './expiring-certificates.ts';
 export { type MemberView, memberView } from './member-view.ts';
-export { parseAddresses, queryEnsemble, queryMember } from './query-member.ts';
+export { parseAddresses, queryEnsemble, queryMember, sendWord } from './query-member.ts';

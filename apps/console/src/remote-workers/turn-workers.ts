@@ -8,7 +8,7 @@ import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord
 import { HostingBudget, tryRecordStop } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
 import { translateError } from '@reeve/sdk/connecting';
-import { isFinalBlobError, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import { isFinalBlobError, requireRoomForWorker, toWriteLimit, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { isEncrypted } from '@reeve/tasks/encrypted';
 import { ApiError } from '../api/api-error.ts';
@@ -290,7 +290,8 @@ export class TurnWorkers {
 
   async #open(sessionTimeoutMs: number, session?: SessionKey): Promise<Client> {
     const access = new AccessRules();
-    const options = { ...this.#clientOptions({ leaseMs: sessionTimeoutMs }), aclOf: access.aclOf };
+    const writeLimit = toWriteLimit(this.#options.layout.root);
+    const options = { ...this.#clientOptions({ leaseMs: sessionTimeoutMs }), aclOf: access.aclOf, writeLimit };
     const client = createClient({ ...options, ...(session !== undefined && { session }) });
     try {
       await client.connected();

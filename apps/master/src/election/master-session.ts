@@ -19,6 +19,7 @@ import {
   readBatches,
   readHandlerFailures,
   SpecCache,
+  startCounting,
 } from '@reeve/task-store';
 import { FleetStore, readWorkerRestrictions } from '@reeve/task-store/fleets';
 import { prepareMigration } from '@reeve/task-store/migration';
@@ -57,9 +58,8 @@ import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { DefaultsWriter } from '../scheduling/defaults-writer.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { Preloader } from '../scheduling/preloader.ts';
-import { chooseFamilyBytes, chooseRetentionLimits } from '../scheduling/retention-limits.ts';
+import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
 import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
-import { inspectServer } from '../scheduling/server-capacity.ts';
 import { SpecReader } from '../scheduling/spec-reader.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
@@ -449,13 +449,15 @@ export class MasterSession {
     ];
   }
 
-  async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits> & { readonly retainFamilyBytes: number }> {
-    const suggested = this.#watcher.server;
-    const { maxBacklogs } = this.#limits;
-    const query = { client: this.#client, layout: this.#layout, suggested, maxBacklogs, logger: this.#settings.logger };
-    const { server, capacityBytes } = await inspectServer(query);
-    const retainFamilyBytes = chooseFamilyBytes(server, capacityBytes);
-    return { ...chooseRetentionLimits(this.#settings, server, capacityBytes), retainFamilyBytes };
+  async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits>> {
+    const capacity = await startCounting(this.#client, this.#layout.root);
+    if (capacity.server === 'zookeeper' && !capacity.isCounted) {
+      this.#settings.logger.warn(
+        { event: 'namespace_unbounded' },
+        "ZooKeeper denies the quotas that count this namespace, so a backlog can exhaust ZooKeeper's memory",
+      );
+    }
+    return chooseRetentionLimits(this.#settings, capacity.capacityBytes);
   }
 
   /** The records that the term has read are kept for this master's next term. */

@@ -2,7 +2,7 @@ import { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Client, createClient } from '@reeve/client';
-import { readBackupRecord, readOutboxes } from '@reeve/task-store';
+import { readBackupRecord, readOutboxes, toWriteLimit } from '@reeve/task-store';
 import {
   type BackupRecord,
   Layout,
@@ -166,7 +166,8 @@ class Master implements RunningMaster {
     const { connect: servers, auth, tls, sessionTimeoutMs, logger, random } = this.#settings;
     const secure = tls === undefined ? {} : { tls };
     const access = new AccessRules();
-    const client = createClient({ servers, auth, ...secure, sessionTimeoutMs, logger, random, aclOf: access.aclOf });
+    const rules = { aclOf: access.aclOf, writeLimit: toWriteLimit(this.#settings.root) };
+    const client = createClient({ servers, auth, ...secure, sessionTimeoutMs, logger, random, ...rules });
     const onRole = (role: MasterRole) => this.#become(role);
     const session = new NamespacesFollower({ client, access, settings: this.#settings, onRole });
     // Set first, so that stop() can interrupt the start.

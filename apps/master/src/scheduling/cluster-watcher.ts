@@ -13,7 +13,6 @@ import {
 } from '@reeve/tasks';
 import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
-import type { ServerKind } from './retention-limits.ts';
 
 /** Folders listed per request. With a million tasks, each holds about 4,000 names, or 160 kB. */
 const FOLDERS_PER_READ = 4;
@@ -53,7 +52,6 @@ export class ClusterWatcher {
   /** Counts disconnects. A listing that started before the latest one is stale. */
   #losses = 0;
   #synced = -1;
-  #server: ServerKind = 'zookeeper';
   /** The cluster state reflects every transaction before this one. */
   #zxid = 0;
 
@@ -71,14 +69,6 @@ export class ClusterWatcher {
     return this.#synced === this.#losses && this.#options.client.state === 'connected';
   }
 
-  /**
-   * Only Reeve's coordinator sends a znode's content with its event. The write of a takeover causes such an event,
-   * unless the connection is busy, so the result can wrongly be `zookeeper`.
-   */
-  get server(): ServerKind {
-    return this.#server;
-  }
-
   /** Loads the cluster state, initially or after a reconnect. */
   async sync(): Promise<void> {
     const { client, layout, cluster, specs, onEvent } = this.#options;
@@ -87,7 +77,6 @@ export class ClusterWatcher {
     // A unique task causes three more events, and no master acts on them.
     const keys = `${layout.uniques}/`;
     this.#watch ??= await client.watch(layout.root, 'persistent_recursive', (event) => {
-      if (event.content !== undefined) this.#server = 'reeve';
       if (this.#synced === this.#losses) this.#zxid = Math.max(this.#zxid, event.zxid);
       const location = layout.locate(event.path);
       if (location === undefined && (event.path.startsWith(keys) || event.path.startsWith(others))) return;

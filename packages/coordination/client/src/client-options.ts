@@ -14,6 +14,7 @@ import { type ConnectString, parseConnectString } from './hosts.ts';
 import { monotonicClock } from './monotonic-clock.ts';
 import type { SaslCredentials } from './sasl-login.ts';
 import { type ClientTls, getSecureContext } from './tls.ts';
+import type { WriteLimit } from './write-limit.ts';
 
 /**
  * Credentials that the client sends on every connection. The `sasl` scheme uses DIGEST-MD5: it runs before any other
@@ -60,6 +61,8 @@ export interface ClientOptions {
   readonly auth?: readonly AuthInfo[];
   /** Returns the ACL for znodes created without one, like Curator's `ACLProvider`. Default: open to everyone. */
   readonly aclOf?: (path: string) => readonly Acl[] | undefined;
+  /** Refuses writes while the server holds too much. Default: no limit. */
+  readonly writeLimit?: WriteLimit;
   /** Enables TLS. `servers` must then list the secure client ports. */
   readonly tls?: ClientTls;
   /** Default: no logging. */
@@ -70,8 +73,10 @@ export interface ClientOptions {
 }
 
 /** Validated client options with defaults applied. */
-export type ClientSettings = Required<Omit<ClientOptions, 'servers' | 'tls' | 'connectTimeoutMs' | 'session'>> &
-  Pick<ClientOptions, 'session'> &
+export type ClientSettings = Required<
+  Omit<ClientOptions, 'servers' | 'tls' | 'connectTimeoutMs' | 'session' | 'writeLimit'>
+> &
+  Pick<ClientOptions, 'session' | 'writeLimit'> &
   ConnectString & {
     /** Default: the result of `defaultConnectTimeoutMs`. */
     readonly connectTimeoutMs?: number;
@@ -115,6 +120,7 @@ const OPTION_NAMES: OptionNames<ClientOptions> = {
   replyBytesMax: true,
   auth: true,
   aclOf: true,
+  writeLimit: true,
   tls: true,
   logger: true,
   clock: true,

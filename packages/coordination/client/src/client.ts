@@ -19,6 +19,7 @@ import { type ClientOptions, type ClientSettings, completeOptions, SASL, type Se
 import type {
   Coordination,
   CreateOptions,
+  MultiOptions,
   MultiReadOptions,
   ReadPart,
   ReadResult,
@@ -48,9 +49,12 @@ import {
 } from './transaction.ts';
 import { WatchHandle } from './watch-handle.ts';
 import type { ArmingRead, OneShotKind } from './watch-registry.ts';
+import { WriteGate } from './write-gate.ts';
+import type { WriteLimit } from './write-limit.ts';
 
 const ANY_VERSION = -1;
 const CLOSE_MS_MAX = 2_000;
+const SERVER_ROOT: WriteContext = { chroot: new Chroot(''), aclOf: () => undefined };
 
 /** A client for one session with a ZooKeeper-protocol server. Create it with `connect` or `createClient`. */
 export class Client implements Coordination {
@@ -63,8 +67,22 @@ export class Client implements Coordination {
     this.#settings = completeOptions(options);
     this.#chroot = new Chroot(this.#settings.chroot);
     this.#writeContext = { chroot: this.#chroot, aclOf: this.#settings.aclOf };
-    this.#session = new Session(this.#settings);
+    const { writeLimit } = this.#settings;
+    const gate = writeLimit && this.#createGate(writeLimit);
+    this.#session = new Session(this.#settings, gate && ((request) => gate.admit(request)));
     this.#session.start();
+  }
+
+  #createGate(limit: WriteLimit): WriteGate {
+    const { chroot, clock } = this.#settings;
+    const submitFirst = (request: Request) => this.#session.submitFirst(request);
+    const multiRead: Coordination['multiRead'] = (parts, options = {}) => this.#multiRead(parts, options, submitFirst);
+    const onReady = () => this.#session.sendQueued();
+    return new WriteGate({ limit, reader: { chroot, multiRead }, context: this.#writeContext, clock, onReady });
+  }
+
+  get chroot(): string {
+    return this.#settings.chroot;
   }
 
   get state(): SessionState {
@@ -96,8 +114,9 @@ export class Client implements Coordination {
   create(path: string, data: Uint8Array | null, options: CreateOptions = {}): Promise<string> {
     const fault = validateCreate(path, data, options);
     if (fault !== undefined) return rejectInvalid('create', path, fault);
-    const body = wireCreate(path, { ...options, data }, this.#writeContext);
-    return this.#request({ op: body.op, body, path, finish: this.#createdPath }, options);
+    const part = { ...options, op: 'create', path, data } as const;
+    const body = wireCreate(path, part, this.#writeContext);
+    return this.#request({ op: body.op, body, path, parts: [part], finish: this.#createdPath }, options);
   }
 
   delete(path: string, options: VersionOptions = {}): Promise<void> {
@@ -117,7 +136,8 @@ export class Client implements Coordination {
     const fault = validateArguments(path, data);
     if (fault !== undefined) return rejectInvalid('setData', path, fault);
     const body = { path: this.#chroot.toServer(path), data, version: options.version ?? ANY_VERSION };
-    return this.#request({ op: 'setData', body, path, finish: pickStat }, options);
+    const parts = [{ op: 'setData', path, data, version: body.version }] as const;
+    return this.#request({ op: 'setData', body, path, parts, finish: pickStat }, options);
   }
 
   async setWill(path: string, data: Uint8Array, options: RequestOptions = {}): Promise<void> {
@@ -162,14 +182,16 @@ export class Client implements Coordination {
     );
   }
 
-  multi(parts: readonly TransactionPart[], options: RequestOptions = {}): Promise<readonly TransactionResult[]> {
+  multi(parts: readonly TransactionPart[], options: MultiOptions = {}): Promise<readonly TransactionResult[]> {
     for (const part of parts) {
       const fault = validatePart(part);
       if (fault !== undefined) return rejectInvalid(`multi ${part.op}`, part.path, fault);
     }
-    const body = parts.map((part) => wirePart(part, this.#writeContext));
-    const finish = (results: ReplyOf<'multi'>) => transactionResults(parts, results, this.#chroot);
-    return this.#request({ op: 'multi', body, path: parts[0]?.path, finish }, options);
+    const context = options.ignoreChroot === true ? SERVER_ROOT : this.#writeContext;
+    const body = parts.map((part) => wirePart(part, context));
+    const finish = (results: ReplyOf<'multi'>) => transactionResults(parts, results, context.chroot);
+    const limited = context === SERVER_ROOT ? undefined : parts;
+    return this.#request({ op: 'multi', body, path: parts[0]?.path, parts: limited, finish }, options);
   }
 
   /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
@@ -178,18 +200,30 @@ export class Client implements Coordination {
   }
 
   multiRead(parts: readonly ReadPart[], options: MultiReadOptions = {}): Promise<readonly ReadResult[]> {
+    return this.#multiRead(parts, options, this.#submit);
+  }
+
+  #multiRead(
+    parts: readonly ReadPart[],
+    options: MultiReadOptions,
+    submit: (request: Request) => void,
+  ): Promise<readonly ReadResult[]> {
     for (const { op, path } of parts) {
       const fault = validateArguments(path);
       if (fault !== undefined) return rejectInvalid(`multiRead ${op}`, path, fault);
     }
     if (parts.length > MULTI_READ_PARTS_MAX) {
-      const replies = chunk(parts, MULTI_READ_PARTS_MAX).map((some) => this.multiRead(some, options));
+      const replies = chunk(parts, MULTI_READ_PARTS_MAX).map((some) => this.#multiRead(some, options, submit));
       return Promise.all(replies).then((results) => results.flat());
     }
-    const chroot = options.ignoreChroot === true ? new Chroot('') : this.#chroot;
+    const chroot = options.ignoreChroot === true ? SERVER_ROOT.chroot : this.#chroot;
     const body = parts.map((part) => wireRead(part, chroot));
     const trailer = toReadTrailer(options);
-    return this.#request({ op: 'multiRead', body, trailer, path: parts[0]?.path, finish: toReadResults }, options);
+    return this.#promise(
+      { op: 'multiRead', body, trailer, path: parts[0]?.path, finish: toReadResults },
+      options,
+      submit,
+    );
   }
 
   async watch(path: string, mode: AddWatchMode, listener: WatchListener, options: RequestOptions = {}): Promise<Watch> {

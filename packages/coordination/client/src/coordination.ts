@@ -59,6 +59,12 @@ export interface TransactionResult {
   readonly stat?: Stat;
 }
 
+/** Options of `multi`. */
+export interface MultiOptions extends RequestOptions {
+  /** Resolves the paths from the server's root, as for quotas. The client's `aclOf` and `writeLimit` then do not apply. */
+  readonly ignoreChroot?: boolean;
+}
+
 /** One operation of a `multiRead`. */
 export interface ReadPart {
   readonly op: 'getData' | 'getChildren';
@@ -130,6 +136,8 @@ export interface Coordination {
   readonly state: SessionState;
   /** The session id. Zero until the first connection. */
   readonly sessionId: SessionId;
+  /** The chroot of the connect string. Empty or absent if there is none. */
+  readonly chroot?: string;
   /** The negotiated session timeout in milliseconds. */
   readonly sessionTimeoutMs: number;
   /**
@@ -165,7 +173,7 @@ export interface Coordination {
    * Applies the operations atomically. Rejects with the error code of the failed operation, whose index is in
    * `facts.failedPart`.
    */
-  multi(parts: readonly TransactionPart[], options?: RequestOptions): Promise<readonly TransactionResult[]>;
+  multi(parts: readonly TransactionPart[], options?: MultiOptions): Promise<readonly TransactionResult[]>;
   /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
   partBytes?(part: TransactionPart): number;
   /**

@@ -7,6 +7,8 @@ const XID_MAX = 0x7fffffff;
  * and on a slow link a ping would wait behind them for longer than the session timeout.
  */
 const SENT_BYTES_MAX = 1024 * 1024;
+/** The reads that a `WriteGate` has pending at once. */
+const FIRST_MAX = 64;
 
 /**
  * The pending requests of a client: those in flight, in response order, and those queued for sending. Settled requests
@@ -25,8 +27,8 @@ export class Pipeline {
   constructor(limits: { readonly inFlightMax: number; readonly waitingMax: number }) {
     this.#waitingMax = limits.waitingMax;
     this.#sent = new BoundedQueue(limits.inFlightMax);
-    // Leaves room to requeue the requests in flight after connection loss.
-    this.#waiting = new BoundedQueue(limits.waitingMax + limits.inFlightMax);
+    // Leaves room to requeue the requests in flight after connection loss, and for `enqueueFirst`.
+    this.#waiting = new BoundedQueue(limits.waitingMax + limits.inFlightMax + FIRST_MAX);
   }
 
   /** The number of requests sent and not yet answered. */
@@ -55,10 +57,22 @@ export class Pipeline {
     return true;
   }
 
-  /** Dequeues the next request, assigns its xid and marks it as sent. Returns `undefined` if none can be sent. */
-  takeToSend(now: number): Request | undefined {
+  /** Makes a request the next to be sent, even if the queue is full. At most `FIRST_MAX` may be pending. */
+  enqueueFirst(request: Request): void {
+    this.#requeue([request, ...this.#waiting.takeAll()]);
+    if (request.deadline < this.#nextDeadline) this.#nextDeadline = request.deadline;
+  }
+
+  /**
+   * Dequeues the next request, assigns its xid and marks it as sent. Returns `undefined` if none can be sent.
+   *
+   * @param admit returns false to keep a request, and those behind it, in the queue
+   */
+  takeToSend(now: number, admit?: (request: Request) => boolean): Request | undefined {
     while (this.waiting > 0 && this.inFlight < this.#sent.limit && this.#sentBytes < SENT_BYTES_MAX) {
-      const request = this.#waiting.take() as Request;
+      const request = this.#waiting.peek() as Request;
+      if (request.phase !== 'settled' && admit?.(request) === false) return undefined;
+      this.#waiting.take();
       if (request.phase === 'settled') continue;
       this.#xid = this.#xid === XID_MAX ? 1 : this.#xid + 1;
       request.xid = this.#xid;

@@ -1,5 +1,6 @@
 import { type ErrorName, type OpName, ops } from '@reeve/wire';
 import { type ClientErrorCode, clientError, type Outcome } from './client-error.ts';
+import type { TransactionPart } from './coordination.ts';
 
 /** Describes a request: the operation, its body and how to convert the response. */
 export interface Call<T> {
@@ -9,6 +10,8 @@ export interface Call<T> {
   readonly trailer?: readonly number[] | undefined;
   /** The caller's path, without the chroot, for error messages. */
   readonly path?: string | undefined;
+  /** The operations of a write, with the caller's paths, for the client's `writeLimit`. */
+  readonly parts?: readonly TransactionPart[] | undefined;
   /** Converts the decoded response to the caller's result. May throw a `ClientError`. */
   readonly finish: (reply: never) => T;
   /** An error code that resolves to `undefined` instead of rejecting. */
@@ -24,11 +27,11 @@ const RETRYABLE_WRITES: ReadonlySet<OpName> = new Set(['sync', 'addWatch', 'remo
 
 /** A pending request. */
 export class Request {
-  readonly call: Call<unknown>;
+  call: Call<unknown>;
   /** When the request times out, on the client's clock. */
   readonly deadline: number;
   /** The protocol opcode. */
-  readonly code: number;
+  code: number;
   xid = 0;
   /** Its encoded size, once it has been sent. */
   bytes = 0;
@@ -63,6 +66,12 @@ export class Request {
   /** Whether the request is safe to resend on another connection. */
   get retryable(): boolean {
     return ops[this.call.op].kind === 'read' || RETRYABLE_WRITES.has(this.call.op);
+  }
+
+  /** Sends another call in place of one that has not been sent. */
+  replace(call: Call<unknown>): void {
+    this.call = call;
+    this.code = ops[call.op].code;
   }
 
   succeed(reply: unknown): void {

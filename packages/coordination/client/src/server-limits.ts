@@ -11,3 +11,6 @@ export const MULTI_READ_PARTS_MAX = 1_000;
  * transactions in its heap (`ZKDatabase.addCommittedProposal`), so these take 94 MiB.
  */
 export const MULTI_BYTES_TARGET = 64 * 1024;
+
+/** The heap that a znode takes besides its data: its path, name, stat and entries in two hash tables. */
+export const ZNODE_HEAP_BYTES = 400;

@@ -106,8 +106,11 @@ export class Session implements ConnectionHandler {
   #pings: number[] = [];
   /** The `closeSession` request, once `close` has been called. */
   #closing: Request | undefined;
+  readonly #admit: ((request: Request) => boolean) | undefined;
 
-  constructor(settings: ClientSettings) {
+  /** @param admit returns false to hold back a request until `sendQueued` is called again */
+  constructor(settings: ClientSettings, admit?: (request: Request) => boolean) {
+    this.#admit = admit;
     this.#settings = settings;
     this.#chroot = new Chroot(settings.chroot);
     this.#timeoutMs = settings.sessionTimeoutMs;
@@ -167,7 +170,15 @@ export class Session implements ConnectionHandler {
     if (this.#closing !== undefined) return request.fail('client_closed');
     if (!this.#pipeline.enqueue(request)) return request.fail('too_many_requests');
     if (this.#pace === 'idle') this.#tickEvery(this.#timeoutMs);
-    this.#sendQueued();
+    this.sendQueued();
+  }
+
+  /** Like `submit`, for a read that a queued request waits for. */
+  submitFirst(request: Request): void {
+    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state), this.#rejection);
+    this.#pipeline.enqueueFirst(request);
+    if (this.#pace === 'idle') this.#tickEvery(this.#timeoutMs);
+    this.sendQueued();
   }
 
   /** Sends credentials now and on every later connection. */
@@ -243,7 +254,7 @@ export class Session implements ConnectionHandler {
   }
 
   drained(): void {
-    this.#sendQueued();
+    this.sendQueued();
   }
 
   lost(reason: string, by: DisconnectKind, connection: Connection): void {
@@ -313,7 +324,7 @@ export class Session implements ConnectionHandler {
   #begin(): void {
     this.#restoreAuthAndWatches();
     this.#advance('connected');
-    this.#sendQueued();
+    this.sendQueued();
   }
 
   #logIn(login: SaslLogin, firstToken: string): void {
@@ -370,12 +381,13 @@ export class Session implements ConnectionHandler {
     this.#advance('expired');
   }
 
-  #sendQueued(): void {
+  /** Sends as many of the queued requests as the connection allows. */
+  sendQueued(): void {
     const connection = this.#connection;
     if (connection === undefined || this.#state !== 'connected' || this.#pipeline.waiting === 0) return;
     const now = this.#settings.clock.now();
     while (connection.writable) {
-      const request = this.#pipeline.takeToSend(now);
+      const request = this.#pipeline.takeToSend(now, this.#admit);
       if (request === undefined) return;
       this.#lastSentAt = now;
       const reason = sendRequest(connection, request, this.#settings.requestBytesMax);
@@ -443,7 +455,7 @@ export class Session implements ConnectionHandler {
       this.#order.replied();
       this.#settle(request, err, reply);
     } else this.#order.reply(() => this.#settle(request, err, reply));
-    this.#sendQueued();
+    this.sendQueued();
   }
 
   #settle(request: Request, err: number, reply: unknown): void {

@@ -10,7 +10,7 @@ import {
   OPEN_ACL,
 } from '@reeve/wire';
 import type { Chroot } from './chroot.ts';
-import { clientError } from './client-error.ts';
+import { type ClientErrorCode, clientError } from './client-error.ts';
 import type {
   CreateOptions,
   ReadPart,
@@ -70,8 +70,10 @@ export function transactionResults(
   chroot: Chroot,
 ): readonly TransactionResult[] {
   const failed = failedPart(results);
-  if (failed !== -1) throw partError(parts[failed], results[failed] as MultiResult & { op: 'error' }, failed);
-  return results.map((result) => transactionResult(result, chroot));
+  if (failed === -1) return results.map((result) => transactionResult(result, chroot));
+  const { op, path = '' } = parts[failed] ?? {};
+  const code = findPartError(results, failed);
+  throw clientError({ code, outcome: 'failed', op: `multi ${op}`, path, failedPart: failed });
 }
 
 /** Returns the index of the operation that failed a multi, or -1. */
@@ -84,10 +86,10 @@ function isCause(err: number): boolean {
   return err !== ERRORS.ok.code && err !== ERRORS.runtime_inconsistency.code;
 }
 
-function partError(part: TransactionPart | undefined, { err }: { err: number }, failedPart: number) {
-  const name = errorName(err);
-  const code = name === 'ok' ? 'system_error' : name;
-  return clientError({ code, outcome: 'failed', op: `multi ${part?.op}`, path: part?.path ?? '', failedPart });
+/** Returns the error of the operation that `failedPart` has found. */
+export function findPartError(results: readonly MultiResult[], at: number): ClientErrorCode {
+  const name = errorName((results[at] as MultiResult & { op: 'error' }).err);
+  return name === 'ok' ? 'system_error' : name;
 }
 
 const NOTHING: TransactionResult = Object.freeze({});

@@ -4,7 +4,6 @@ export {
   type GrowingWrite,
   keyNameHashes,
   type MeasureSubtree,
-  type WritePriority,
 } from '@reeve/tree';
 export { counterOf, type Entry, epochOf, nextZxid } from '@reeve/zab';
 export type { AuditedOperation, AuditNote } from './audit.ts';

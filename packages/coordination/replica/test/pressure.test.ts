@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { ClassifyWrite, WritePriority } from '@reeve/replica';
+import type { WritePriority } from '@reeve/base/write-priority';
+import type { ClassifyWrite } from '@reeve/replica';
 import { CAPACITY_PATH, OPEN_ACL } from '@reeve/wire';
 import { TestEnsemble, type TestMember } from './test-ensemble.ts';
 

@@ -1,6 +1,6 @@
 /** The coordinator server: a replica with sockets and storage. Start it with `createServer(config)`. */
 
-export type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from '@reeve/replica';
+export type { ClassifyWrite, GrowingWrite, MeasureSubtree } from '@reeve/replica';
 export type { AuditRecord } from './audit-record.ts';
 export {
   ADMIN_DEFAULTS,

@@ -12,7 +12,7 @@ export {
   type WriteRules,
 } from './prepare.ts';
 export { Pressure, type Resources } from './pressure/pressure.ts';
-export type { ClassifyWrite, GrowingWrite, MeasureSubtree, WritePriority } from './pressure/write-class.ts';
+export type { ClassifyWrite, GrowingWrite, MeasureSubtree } from './pressure/write-class.ts';
 export { QuotaGuard } from './quota-guard.ts';
 export type { QuotaExcess } from './quota-limits.ts';
 export {

@@ -1,7 +1,7 @@
 import { openAt } from '@reeve/access';
 import { copyArgument, type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
-import { NamespaceStore } from '@reeve/task-store';
+import { NamespaceStore, toWriteLimit } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import { Keys } from './admin/key-limits.ts';
 import { Queues } from './admin/queues.ts';
@@ -455,7 +455,8 @@ async function openReeve(options: ConnectOptions): Promise<Reeve> {
   const secure = tls === undefined ? {} : { tls };
   const layout = new Layout(root);
   const settings = { servers, sessionTimeoutMs, auth, ...secure };
-  const open = () => openAt(layout.root, (aclOf) => openSession({ ...settings, logger, aclOf }));
+  const writeLimit = toWriteLimit(layout.root);
+  const open = () => openAt(layout.root, (aclOf) => openSession({ ...settings, logger, aclOf, writeLimit }));
   const connection = new ReconnectingClient({
     ...(isNextServer() ? shareSession({ ...settings, root }, open) : { open }),
     connect: servers,

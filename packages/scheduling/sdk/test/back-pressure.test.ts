@@ -67,10 +67,10 @@ test('a hard znode quota is reported as refused, also to a child, and a soft one
   });
   const refuse = () => connection.run(() => Promise.reject(FULL));
   await expect(refuse()).rejects.toMatchObject({ facts: { code: 'coordinator_full', retryAfterMs: 5000 } });
-  // ZooKeeper has no capacity znode, and a chroot hides it together with the quotas.
+  // A quota that cannot be read may be a hard one.
   jest
     .spyOn(stage.client, 'multiRead')
-    .mockImplementation(async (parts) => parts.map(() => ({ ok: false, code: 'no_node' })));
+    .mockImplementation(async (parts) => parts.map(() => ({ ok: false, code: 'no_auth' })));
   await expect(refuse()).rejects.toMatchObject({ facts });
 });
 
@@ -108,6 +108,7 @@ test('a parent behind a chroot stops waiting for room too', async () => {
   atTestEnd(() => client.close());
   const sizes = new FamilySizes(
     new ReconnectingClient({ client, open: async () => client, connect, timeoutMs: 30_000 }),
+    '/reeve',
   );
   const { signal } = new AbortController();
   sizes.add(signal, 'x'.repeat(220_000));

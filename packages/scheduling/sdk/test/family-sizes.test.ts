@@ -9,7 +9,7 @@ afterEach(() => void jest.useRealTimers());
 
 /** Starts an attempt whose children take this share of the capacity. `isWaiting` reports a refused submit. */
 function startFamily(share: number) {
-  const sizes = new FamilySizes({ run: async () => CAPACITY_BYTES } as never);
+  const sizes = new FamilySizes({ run: async () => ({ capacityBytes: CAPACITY_BYTES }) } as never, '/reeve');
   const { signal } = new AbortController();
   sizes.add(signal, undefined, share * CAPACITY_BYTES);
   const isWaiting = () =>

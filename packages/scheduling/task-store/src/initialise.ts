@@ -1,6 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
+import { startCounting } from './capacity.ts';
 import { DATA_VERSION, encodeDataRecord, readDataRecord, requireCurrentData } from './migration/data-version.ts';
 import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { TaskStoreError } from './task-store-error.ts';
@@ -23,8 +24,11 @@ export async function createRoot(client: Coordination, layout: Layout): Promise<
  */
 export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
   // This znode is created last, so all others exist, or the migration adds them.
-  if ((await client.exists(layout.primary, options)) !== undefined) await readDataRecord(client, layout, options);
-  else await createWithRoot(client, layout, listRequiredFolders(layout).toSpliced(-1, 0, layout.dataVersion), options);
+  if ((await client.exists(layout.primary, options)) !== undefined)
+    return void (await readDataRecord(client, layout, options));
+  await createWithRoot(client, layout, listRequiredFolders(layout).toSpliced(-1, 0, layout.dataVersion), options);
+  // Tasks can be submitted from now on, also if no master has run yet.
+  await startCounting(client, layout.root, options);
 }
 
 async function createWithRoot(

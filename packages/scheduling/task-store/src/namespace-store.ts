@@ -10,12 +10,13 @@ import {
   namespaceRoot,
   namespacesFolder,
 } from '@reeve/tasks';
+import { startCounting } from './capacity.ts';
 import { addPlainFolders, initialise, listRequiredFolders } from './initialise.ts';
 import { DATA_VERSION, encodeDataRecord } from './migration/data-version.ts';
 import { failedMultiPart } from './multi-write.ts';
-import { countBytes, forgetBytes } from './namespace-bounds.ts';
 import { readAll } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
+import { addQuotas, removeQuota } from './znode-quotas.ts';
 
 export interface StoredNamespace {
   readonly name: string;
@@ -112,6 +113,7 @@ export class NamespaceStore {
       this.#client,
       listRequiredFolders(layout).filter((folder) => folder !== primary),
     );
+    await startCounting(this.#client, root, this.#options);
     const isCreated = await this.#createUnlessExists(primary, [
       { op: 'create', path: layout.dataVersion, data: encodeDataRecord({ version: DATA_VERSION }) },
       { op: 'setData', path: root, data: encodeNamespace(IN_USE) },
@@ -152,12 +154,14 @@ export class NamespaceStore {
       );
       const root = this.#namespacePath(name);
       // Start counting before the bound takes effect.
-      if (bounds.bytes !== undefined) await countBytes(this.#client, root);
+      if (bounds.bytes !== undefined) await addQuotas(this.#client, [root]);
       const { bounds: _, ...record } = stored.record;
       const next = Object.keys(bounds).length === 0 ? record : { ...record, bounds };
       if ((await this.write(stored, next)) === 'changed_meanwhile') continue;
-      if (bounds.bytes === undefined && stored.record.bounds?.bytes !== undefined)
-        await forgetBytes(this.#client, root);
+      if (bounds.bytes === undefined && stored.record.bounds?.bytes !== undefined) {
+        await removeQuota(this.#client, root);
+        await startCounting(this.#client, root, this.#options);
+      }
       return;
     }
   }

@@ -16,6 +16,7 @@ import { clientTls } from '../../input/tls-files.ts';
 import { count } from '../../output/format.ts';
 import type { OutboxStatus } from '../outbox/status.ts';
 import type { BackupStatus } from './read-backups.ts';
+import type { ZooKeeperProblem } from './zookeeper-problems.ts';
 
 /** The lowest severity at which `reeve status --check` exits with a non-zero code. */
 export const CHECK_LEVELS = ['warning', 'critical'] as const;
@@ -70,6 +71,7 @@ interface NamespaceState {
   readonly blobProblems?: readonly BlobProblem[];
   readonly missingStandby?: string | undefined;
   readonly otherProcesses?: readonly string[];
+  readonly zooKeeper?: readonly ZooKeeperProblem[];
   /** The certificates of the consoles and of this command. */
   readonly certificates?: readonly HeldCertificate[];
   readonly backups?: Pick<BackupStatus, 'problems'> | undefined;
@@ -86,6 +88,7 @@ async function overviewOrFailure(
   const { readBackups } = await import('./read-backups.ts');
   const { readCertificates } = await import('./read-certificates.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
+  const { readZooKeeperProblems } = await import('./read-zookeeper.ts');
   const read = (reeve: Reeve) =>
     withinCheckTime(
       Promise.all([
@@ -95,13 +98,18 @@ async function overviewOrFailure(
         readBackups(reeve, ask),
         readOutboxStatuses(reeve, ask),
         readOtherProcesses(reeve, ask),
+        readZooKeeperProblems(reeve, context.settings, ask),
       ]),
       deadline - performance.now(),
     );
   try {
-    const [overview, history, certificates, backups, outboxes, otherProcesses] = await withReeve(context, read, {
-      connectTimeoutMs: CONNECT_MS_MAX,
-    });
+    const [overview, history, certificates, backups, outboxes, otherProcesses, zooKeeper] = await withReeve(
+      context,
+      read,
+      {
+        connectTimeoutMs: CONNECT_MS_MAX,
+      },
+    );
     const missingStandby = describeMissingStandby(history);
     return {
       overview,
@@ -109,6 +117,7 @@ async function overviewOrFailure(
       blobProblems: findBlobProblems(history),
       missingStandby,
       otherProcesses,
+      zooKeeper,
       certificates,
       backups,
       outboxes,
@@ -154,8 +163,8 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
 /**
  * `critical` if no task can run, a coordinator is full or the replicas differ; `warning` if a coordinator is missing or
  * unhealthy, a worker is lost, a handler fails, history or its standby is down, the blob store has a problem, a certificate
- * expires soon, backups fail or are stale, an outbox has a problem, a process runs another version, or some tasks have no
- * suitable worker.
+ * expires soon, backups fail or are stale, an outbox has a problem, a process runs another version, some tasks have no
+ * suitable worker, or a setting of Apache ZooKeeper will hurt.
  */
 export function checkOverview(
   { primary, workers, reasons, lostWorkers = [], failingHandlers = [], namespaces }: Overview,
@@ -168,10 +177,12 @@ export function checkOverview(
     backups,
     outboxes = [],
     otherProcesses = [],
+    zooKeeper = [],
   }: NamespaceState = {},
 ): CheckResult {
   const critical = [
     listCriticalCoordinators(ensemble),
+    zooKeeper.flatMap(({ severity, message }) => (severity === 'critical' ? message : [])),
     primary === undefined ? 'no primary master' : [],
     primary?.failing === undefined ? [] : formatPrimaryFailure(primary.failing),
     workers === 0 ? describeMissingWorkers(namespaces) : [],
@@ -188,6 +199,7 @@ export function checkOverview(
     ...(missingStandby === undefined ? [] : [missingStandby]),
     ...listCertificateProblems({ ensemble, history, others: certificates }, Date.now()).map(({ message }) => message),
     ...(backups?.problems ?? []).map(({ message }) => message),
+    ...zooKeeper.map(({ message }) => message),
     ...outboxes.flatMap(({ problems }) => problems.map(({ message }) => message)),
   ];
   const problems = [...new Set([...critical, ...warnings])];

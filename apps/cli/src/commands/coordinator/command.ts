@@ -14,6 +14,7 @@ import { serve } from '../../processes/serve.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { addBackup, addRestore } from './backup-command.ts';
+import { addCoordinatorCapacity } from './capacity-command.ts';
 import { addCoordinatorCompare } from './compare-command.ts';
 import { addInspect } from './inspect-command.ts';
 import { addCoordinatorMembers } from './members-command.ts';
@@ -79,6 +80,7 @@ export function addCoordinator(program: Command, act: Act): void {
   addRestore(command, act);
   addInspect(command, act);
   addCoordinatorStatus(command, act);
+  addCoordinatorCapacity(command, act);
   addCoordinatorCompare(command, act);
   addCoordinatorMembers(command, act);
 }

@@ -1,8 +1,9 @@
+import type { WritePriority } from '@reeve/base/write-priority';
 import type { ErrorName } from '@reeve/wire';
 import { ZNODE_OVERHEAD_BYTES } from '../store/znode-store.ts';
 import type { Tree } from '../tree.ts';
 import type { Txn } from '../txn.ts';
-import type { ClassifyWrite, GrowingWrite, WritePriority } from './write-class.ts';
+import type { ClassifyWrite, GrowingWrite } from './write-class.ts';
 
 /** What a member has measured about its own machine. */
 export interface Resources {
@@ -24,7 +25,7 @@ interface MemberCapacity {
  */
 const ROOM_FACTOR = 4;
 
-/** The usage at which a priority is refused for every owner. */
+/** The usage at which a priority is refused for every owner. Clients retry after `throttled_op`. */
 const RULES: Readonly<Record<WritePriority, { readonly ceiling: number; readonly error: ErrorName }>> = {
   new: { ceiling: 1.25, error: 'quota_exceeded' },
   preferred: { ceiling: 1.4, error: 'quota_exceeded' },

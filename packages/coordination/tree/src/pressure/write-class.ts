@@ -1,14 +1,5 @@
+import type { WritePriority } from '@reeve/base/write-priority';
 import type { Span } from '@reeve/wire';
-
-/**
- * How long a write is accepted as the coordinator fills up, and how it is refused.
- *
- * - `new` is refused first, with `quota_exceeded`.
- * - `preferred` is refused later, with `quota_exceeded`.
- * - `follow_up` is refused at the same point, with `throttled_op`, which clients retry.
- * - `result` is refused last, with `throttled_op`.
- */
-export type WritePriority = 'new' | 'preferred' | 'follow_up' | 'result';
 
 /** A create, or a `setData` that makes a znode larger. */
 export interface GrowingWrite {

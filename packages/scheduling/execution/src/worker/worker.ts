@@ -4,7 +4,14 @@ import { type Backoff, codeOf, deferred, type Logger, messageOf } from '@reeve/b
 import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
-import { BlobWaits, createRoot, initialiseForWorker, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import {
+  BlobWaits,
+  createRoot,
+  initialiseForWorker,
+  requireRoomForWorker,
+  toWriteLimit,
+  WorkerStore,
+} from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
 import { wasInterrupted } from '../attempt/attempt-result.ts';
 import type { AttemptRequests } from '../attempt/attempt-spec.ts';
@@ -157,6 +164,7 @@ class Worker implements RunningWorker {
       sessionTimeoutMs,
       logger: this.#logger,
       aclOf: access.aclOf,
+      writeLimit: toWriteLimit(root),
     });
     this.#client = client;
     try {

@@ -145,7 +145,7 @@ export class ChildTasks {
     this.#connection = new ReconnectingClient({ client, open, connect, root, tls, keyring, timeoutMs: TIMEOUT_MS });
     this.#values = LargeValues.of({ connection: this.#connection, layout, waits: blobWaits });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
-    this.#sizes = new FamilySizes(this.#connection);
+    this.#sizes = new FamilySizes(this.#connection, root);
     this.#joins = new JoinRecorder(this.#connection, layout);
     this.#limits = new SharedLimits(this.#connection, layout);
     this.#handles = {

@@ -1,5 +1,5 @@
 import { formatMebibytes } from '@reeve/base';
-import { readCapacityBytes } from '@reeve/task-store';
+import { readCapacity } from '@reeve/task-store';
 import { estimateJsonSize, RECORD_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -19,12 +19,14 @@ const MEASURED_BYTES_MAX = 4 * RECORD_BYTES_MAX;
  */
 export class FamilySizes {
   readonly #connection: ReconnectingClient;
+  readonly #root: string;
   readonly #bytes = new WeakMap<AbortSignal, number>();
   /** The attempts that have been refused since their last progress. `jitter` keeps equal ones from giving up together. */
   readonly #stalls = new WeakMap<AbortSignal, { readonly since: number; readonly jitter: number }>();
 
-  constructor(connection: ReconnectingClient) {
+  constructor(connection: ReconnectingClient, root: string) {
     this.#connection = connection;
+    this.#root = root;
   }
 
   /** Counts a payload or a result, unless it is so large that it goes to the blob store. */
@@ -39,12 +41,11 @@ export class FamilySizes {
 
   /** @throws ReeveError `coordinator_full`, without `retryAfterMs`, if the attempt has waited long enough for its size */
   async requireFit(attempt: AbortSignal): Promise<void> {
-    const capacityBytes = await this.#connection.run(
-      (client, request) => readCapacityBytes(client, { ...request, ignoreChroot: true }),
+    const { capacityBytes } = await this.#connection.run(
+      (client, request) => readCapacity(client, this.#root, request),
       { signal: attempt },
     );
     const bytes = this.#bytes.get(attempt) ?? 0;
-    if (capacityBytes === undefined) return;
     const stall = this.#stalls.get(attempt) ?? { since: performance.now(), jitter: 1 + Math.random() };
     this.#stalls.set(attempt, stall);
     const patienceMs = PATIENCE_MS * (((capacityBytes * CAPACITY_SHARE_MAX) / bytes) ** 2 - 1);

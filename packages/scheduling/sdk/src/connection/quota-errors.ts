@@ -1,5 +1,5 @@
 import { ClientError, type Coordination, type RequestOptions } from '@reeve/client';
-import { mayHaveHardQuota, readCapacityBytes } from '@reeve/task-store';
+import { mayHaveHardQuota } from '@reeve/task-store';
 import { ReeveError } from '../reeve-error.ts';
 
 const FULL_RETRY_AFTER_MS = 5_000;
@@ -10,23 +10,16 @@ export function isQuotaError(error: unknown): error is ClientError {
 }
 
 /**
- * Returns `coordinator_full` if nothing else explains the error: the server has a capacity, and no hard quota covers
- * the path. Returns undefined otherwise, and if the server does not answer.
+ * Returns `coordinator_full` if nothing else explains the error, because no hard quota covers the path. Returns
+ * undefined otherwise, and if the server does not answer.
  */
 export async function toCoordinatorFull(
   client: Coordination,
   cause: ClientError,
   options: RequestOptions,
 ): Promise<ReeveError | undefined> {
-  const isFull = await Promise.all([
-    readCapacityBytes(client, options),
-    mayHaveHardQuota(client, cause.facts.path ?? '', options),
-  ]).then(
-    ([capacityBytes, hasQuota]) => capacityBytes !== undefined && !hasQuota,
-    () => false,
-  );
-  if (!isFull) return undefined;
-  const advice = 'Retry later. "reeve coordinator status" shows the cause. To make room, drain or delete a backlog.';
+  if (await mayHaveHardQuota(client, cause.facts.path ?? '', options).catch(() => true)) return undefined;
+  const advice = 'Retry later. "reeve status --check" shows the cause. To make room, drain or delete a backlog.';
   const facts = { code: 'coordinator_full', reason: cause.code, retryAfterMs: FULL_RETRY_AFTER_MS, advice } as const;
   const message = 'The coordinator is full and refuses new work: its memory or its disk is used up.';
   return new ReeveError(facts, message, { cause });

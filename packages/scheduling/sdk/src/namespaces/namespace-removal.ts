@@ -3,11 +3,11 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   addPlainFolders,
-  forgetBytes,
   HistoryStore,
   IN_USE,
   listRequiredFolders,
   NamespaceStore,
+  removeQuota,
   type StoredNamespace,
   writeMulti,
 } from '@reeve/task-store';
@@ -103,7 +103,7 @@ export class NamespaceRemoval {
    */
   async #removeRest(): Promise<void> {
     const { root, primary } = this.#layout;
-    await forgetBytes(this.#client, root);
+    await removeQuota(this.#client, root);
     for (;;) {
       const names = await namesIn(this.#client, root, this.#request);
       if (names === undefined) return;

@@ -1,0 +1,50 @@
+import { formatMebibytes } from '@reeve/base';
+import { MEBIBYTE } from '@reeve/base/units';
+import type { Command } from 'commander';
+import { usageError } from '../../cli-error.ts';
+import { type Context, withClient } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { memoryWithin } from '../../input/memory.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+
+interface RawCapacity {
+  readonly set?: number;
+}
+
+export function addCoordinatorCapacity(coordinator: Command, act: Act): void {
+  const command = coordinator
+    .command('capacity')
+    .summary('Show the capacity, or set it on Apache ZooKeeper')
+    .description(
+      'Show how much the cluster may store before it refuses new work. On Apache ZooKeeper, also show how much it ' +
+        "stores. The default there is 400M, which fits ZooKeeper's default heap.",
+    )
+    .option(
+      '--set <size>',
+      'New capacity on Apache ZooKeeper; at most 80% of its heap, less 360M',
+      memoryWithin({ min: 16, max: 2 ** 20 }),
+    );
+  withSettings(command)
+    .addHelpText('after', examples('reeve coordinator capacity', 'reeve coordinator capacity --set 2G'))
+    .action((raw: RawCapacity, self: Command) => act(self, (context) => showCapacity(context, raw)));
+}
+
+async function showCapacity(context: Context, { set }: RawCapacity): Promise<ExitCode> {
+  const { readCapacity, setZooKeeperCapacity } = await import('@reeve/task-store');
+  const { root } = context.settings;
+  const capacity = await withClient(context, async (client) => {
+    const found = await readCapacity(client, root);
+    if (set === undefined) return found;
+    if (found.server === 'reeve')
+      throw usageError(
+        '--set applies only to Apache ZooKeeper',
+        "The capacity of Reeve's coordinators follows from their --memory-limit.",
+      );
+    await setZooKeeperCapacity(client, root, set * MEBIBYTE);
+    return readCapacity(client, root);
+  });
+  const used = capacity.server === 'zookeeper' ? `, of which ${formatMebibytes(capacity.usedBytes)} are used` : '';
+  await context.output.show(capacity, () => `Capacity: ${formatMebibytes(capacity.capacityBytes)}${used}`);
+  return EXIT_CODES.ok;
+}

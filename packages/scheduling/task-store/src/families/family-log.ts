@@ -104,9 +104,10 @@ export class FamilyLog {
     const target = { ...this.#target, scan: this.#target.scan as IdScan };
     const children = await readPlainChildren(target, task, this.#request);
     const facts = await this.#readFacts(task, [...children.keys()], line);
-    const calls = [...children].map(([{ taskId, znode, finishedZxid, status }, name]) => {
+    const calls = [...children].map(([{ taskId, znode, run, finishedZxid, status }, name]) => {
       const settled = status !== undefined && findCanceller(status) === 'replacement';
-      const numbers = { after: znode.stat.czxid, order: finishedZxid };
+      // A child that has run again may be the reaction to a failure in a later run of its parent.
+      const numbers = { after: task.run > 0 && run > 0 ? znode.stat.mzxid : znode.stat.czxid, order: finishedZxid };
       const own = facts.get(taskId) as Facts;
       const thrown = own.state === 'failed' && !settled;
       return { ...own, ...numbers, name: toChildLabel(name), kind: 'child', settled, thrown } as const;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { durableHandler, type StepContext } from '@reeve/sdk';
 import { shareServer } from './shared-server.ts';
 
@@ -76,24 +76,6 @@ test('a retry that is cancelled in front of an interrupted fallback leaves the f
   expect(tried).toEqual(['card', 'invoice', 'invoice']);
 }, 60_000);
 
-test('a retry does not pass an interrupted step whose undo is due and that has been renamed', async () => {
-  const tried: string[] = [];
-  let name = 'charge';
-  const order = durableHandler({
-    async run(_: null, { step, taskId }): Promise<void> {
-      const cancel = ({ signal }: StepContext) =>
-        Promise.all([once(signal, 'abort'), reeve.task(taskId).cancel({ force: true })]);
-      await step(name, (own) => tried.push(name) > 1 || cancel(own), { undo: () => {} });
-    },
-  });
-  const reeve = await startWorker({ handlers: { order } });
-  const task = await reeve.submit('order', null);
-  await task.finished();
-  name = 'pay';
-  await task.retry();
-  expect([(await task.finished()).error?.code, tried]).toEqual(['step_changed', ['charge']]);
-}, 60_000);
-
 test('a retry does not pass a failed step that has been renamed, unless it names that step', async () => {
   const tried: string[] = [];
   let name = 'charge';
@@ -148,3 +130,48 @@ test.each([{ children: ['card'] }, { children: ['invoice'] }, { children: ['card
   },
   60_000,
 );
+
+describe.each(['step', 'child'])('the retry of a failed %s that follows an undone step', (kind) => {
+  async function failOrder() {
+    const tried: string[] = [];
+    const code = { name: 'ship', isDeclined: false };
+    const ship = (name: string) => {
+      if (tried.push(name) === 2) throw new Error('connection reset');
+    };
+    const charge = () => {
+      if (code.isDeclined) throw new Error('declined');
+      tried.push('charge');
+    };
+    const order = durableHandler({
+      async run(_: null, { step, submit }): Promise<void> {
+        const { name } = code;
+        await step('charge', charge, { undo: () => {} }).catch(() => step('invoice', () => tried.push('invoice')));
+        if (kind === 'step') await step(name, () => ship(name));
+        else await (await submit('ship', name, { childKey: name })).result();
+      },
+    });
+    const reeve = await startWorker({ handlers: { order, ship } });
+    const task = await reeve.submit('order', null);
+    await task.finished();
+    const retry = async (flags = {}) => {
+      await task.retry(flags);
+      const { outcome, error } = await task.finished();
+      return [error?.code ?? outcome, ...tried.splice(2)];
+    };
+    return { code, retry };
+  }
+
+  test('does not start it under a new name, except with keep', async () => {
+    const { code, retry } = await failOrder();
+    code.name = 'send';
+    expect(await retry()).toEqual(['step_changed', 'charge']);
+    expect(await retry()).toEqual(['step_changed', 'charge']);
+    expect(await retry({ keep: true })).toEqual(['succeeded', 'charge', 'send']);
+  }, 60_000);
+
+  test('lets the handler react to a new failure', async () => {
+    const { code, retry } = await failOrder();
+    code.isDeclined = true;
+    expect(await retry()).toEqual(['succeeded', 'invoice', 'ship']);
+  }, 60_000);
+});

@@ -4,10 +4,12 @@ import type { Cut, JournalEntry } from '@reeve/tasks';
 import { PAYLOAD_ENTRY, RUN_END_ENTRY, toChildLabel } from '@reeve/tasks/journal';
 import { type Call, isFailure, isInPlace, isUndone } from './call.ts';
 import { ChildMarks, parseRunKey, toChildRef } from './child-marks.ts';
-import { listChildren, readCalls } from './journal-calls.ts';
-import { classifyRecord, findRunEnd, listCommits, type RunEnd, type Table } from './records.ts';
+import { listChildren, readCalls, toReachedName } from './journal-calls.ts';
+import { classifyRecord, DISCARDED_ENTRY, type DiscardedWork, findDiscardedWork, findRunEnd, listCommits, type RunEnd, type Table } from './records.ts';
 
 const PAST_TRIES_MAX = 10;
+/** Keeps their entry far below the limit of a value. */
+const DISCARDED_NAMES_MAX = 1_000;
 
 /** `keep`: it retains its outcome, but takes a new place. `reset`: it runs again. `renew`: it does so with a new key. */
 type Fate = 'stay' | 'keep' | 'reset' | 'renew';
@@ -59,7 +61,26 @@ export function applyCut(entries: readonly JournalEntry[], cut: Cut): readonly J
   const end = findRunEnd(entries);
   const isKnown = (end !== undefined && end.wasCutOff !== true) || repeat.length > 0;
   const value: RunEnd = isKnown ? {} : { wasCutOff: true };
-  return [...remaining, { name: RUN_END_ENTRY, kind: 'step', state: 'failed', value, startedAt }];
+  const note = { kind: 'step', state: 'failed', startedAt } as const;
+  const withOldKeys = calls.filter(({ name }) => byName.get(name) === 'reset' || byName.get(name) === 'stay');
+  const discarded = toDiscardedWork(withOldKeys, cut, findDiscardedWork(entries));
+  if (discarded !== undefined) remaining.push({ ...note, name: DISCARDED_ENTRY, value: discarded });
+  return [...remaining, { ...note, name: RUN_END_ENTRY, value }];
+}
+
+/** @param earlier that of the last retry, whose run may not have reached all of it */
+function toDiscardedWork(
+  withOldKeys: readonly Call[],
+  { at = Number.POSITIVE_INFINITY, keep }: Cut,
+  earlier: DiscardedWork | undefined,
+): DiscardedWork | undefined {
+  const carried = new Set(earlier?.names);
+  const isDiscarded = (call: Call) =>
+    call.after === undefined || call.reopened ? carried.has(toReachedName(call)) : call.after >= at && isInPlace(call);
+  const work = withOldKeys.filter(isDiscarded);
+  if (work.length === 0) return undefined;
+  const names = work.slice(0, DISCARDED_NAMES_MAX).map(toReachedName);
+  return { at: Number.isFinite(at) ? at : (earlier?.at ?? 0), names, ...(keep && { isOptional: true }) };
 }
 
 function decideFate(call: Call, cut: Cut, repeated: ReadonlySet<string>): Fate {

@@ -1,7 +1,7 @@
 export { applyCut } from './apply-cut.ts';
 export { type Call, type Family, hasBegunUndo, isFailure, isInPlace, isUndone } from './call.ts';
 export { type ChildMark, ChildMarks, parseRunKey, toChildRef, toRunKey } from './child-marks.ts';
-export { type ChildFacts, listChildren, readCalls } from './journal-calls.ts';
+export { type ChildFacts, listChildren, readCalls, toReachedName } from './journal-calls.ts';
 export {
   hasResult,
   hasWorkOf,

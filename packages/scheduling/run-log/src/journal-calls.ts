@@ -1,6 +1,6 @@
 /** Reads the journal of a durable function as a log. */
 import type { JournalEntry } from '@reeve/tasks';
-import { isInterrupted, listEntryReleases, toChildLabel, toUndoName } from '@reeve/tasks/journal';
+import { isInterrupted, listEntryReleases, toChildEntryName, toChildLabel, toUndoName } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
 import { type ChildMark, ChildMarks, parseRunKey, toChildRef } from './child-marks.ts';
 import { classifyRecord, findRunEnd, listCommits, readTable } from './records.ts';
@@ -43,6 +43,11 @@ export function readCalls(entries: readonly JournalEntry[], children?: readonly 
   if (cancellations.length === 0) return calls;
   const order = Math.min(...cancellations.map((entry) => entry.order ?? 0));
   return [...calls, { name: CANCELLATION, kind: 'cancellation', state: 'interrupted', order }];
+}
+
+/** The name under which a replay reaches a call. A child has the name of its ref. */
+export function toReachedName({ kind, name }: Call): string {
+  return kind === 'child' ? toChildEntryName(toChildRef(name.slice(toChildLabel('').length))) : name;
 }
 
 function buildUndoReader(entries: readonly JournalEntry[]): (entry: JournalEntry) => Call['undo'] {

@@ -17,6 +17,8 @@ export const COMMITS_ENTRY = `${ORDER_PREFIX}of the commits`;
 export const ABORT_ENTRY = `${ORDER_PREFIX}of the abort`;
 /** Holds the error of a limit, if that and not a cancellation interrupts the handler. */
 export const LIMIT_ENTRY = `${ORDER_PREFIX}of the limit`;
+/** Its value is a `DiscardedWork`. It is `failed`, so that it belongs to one run. */
+export const DISCARDED_ENTRY = `${ORDER_PREFIX}of the discarded work`;
 export const CHANGE_PREFIX = `${ORDER_PREFIX}of change `;
 export const FAILURE_PREFIX = `${ORDER_PREFIX}of failure `;
 
@@ -40,6 +42,16 @@ export interface RunEnd {
   readonly thrown?: readonly number[];
   /** Set by a retry if the last run has not recorded its end, so that a step may have been running without a record. */
   readonly wasCutOff?: true;
+}
+
+/** The steps and children that a retry has discarded although they are in place. Only their old keys make them safe to repeat. */
+export interface DiscardedWork {
+  /** The first outcome behind the cut. */
+  readonly at: number;
+  /** By the name of their entry. A child has the name of its ref. */
+  readonly names: readonly string[];
+  /** Set if the operator has accepted that the retry may take another path. */
+  readonly isOptional?: true;
 }
 
 export type LogRecord =
@@ -87,6 +99,10 @@ export function classifyRecord({ name }: Pick<JournalEntry, 'name'>): LogRecord 
 /** Returns undefined unless the last pass through the handler has thrown, or a manual retry has begun since. */
 export function findRunEnd(entries: readonly JournalEntry[]): RunEnd | undefined {
   return entries.find(({ name, state }) => name === RUN_END_ENTRY && state === 'failed')?.value as RunEnd | undefined;
+}
+
+export function findDiscardedWork(entries: readonly JournalEntry[]): DiscardedWork | undefined {
+  return entries.find(({ name }) => name === DISCARDED_ENTRY)?.value as DiscardedWork | undefined;
 }
 
 export function listCommits(entries: readonly JournalEntry[]): readonly number[] {

@@ -115,16 +115,18 @@ export class DurableChildren {
     const submission = { handler, ...taken, attached: !detach };
     const place = () => request(replay, () => this.#place(key, submission, record.begin()));
     const stop = detach ? replay.over : replay.overOrHalted;
+    const isHeld = () => replay.discarded.isAhead && record.state === 'unknown' && !repeatable && !call.isLate;
     const admit = async () => {
       // A crash may have lost the mark of a submit that has happened.
       if (record.state === 'unknown' && (await request(replay, () => hasChild(this.#parent, key)))) return place();
       await replay.gate.enter(stop);
+      if (isHeld()) await replay.discarded.admit(toChildEntryName(childKey), stop);
       if (!stop.aborted) return place();
       if (call.isLate) replay.interruption.refused.push(toChildEntryName(childKey));
       return undefined;
     };
     const fetch = ({ isRecorded }: KnownOutcome) =>
-      isRecorded || record.state === 'begun' || (replay.gate.isOpen && !stop.aborted) ? place() : admit();
+      isRecorded || record.state === 'begun' || (replay.gate.isOpen && !isHeld() && !stop.aborted) ? place() : admit();
     const onPlaced = ({ order, hasFailed }: Placed) => (hasFailed ? log.receive([childKey], order) : undefined);
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry: record.entry, onPlaced })

@@ -139,7 +139,10 @@ export class DurableSteps {
       ...(request.options?.repeatable === true && { repeatable: true }),
       startedAt: recorded?.failures === undefined ? replay.journal.now() : recorded.startedAt,
     };
-    if (!replay.gate.isOpen) await replay.gate.enter(step.isCancellable ? replay.overOrHalted : replay.over);
+    const stop = step.isCancellable ? replay.overOrHalted : replay.over;
+    if (!replay.gate.isOpen) await replay.gate.enter(stop);
+    if (replay.discarded.isAhead && !call.isLate && !first.repeatable && isUntried(recorded))
+      await replay.discarded.admit(first.name, stop);
     if (!call.isLate || step.isCancellable) return this.#complete(step, first);
     // Report a clean-up step before it runs, so that the worker can name it as unfinished if it crashes the process.
     await replay.suspender.work(() => this.#reportCleanUp(first));
@@ -495,6 +498,11 @@ export class DurableSteps {
     if (failure.holdKey !== undefined) this.#defer(new AttemptError(toDeferral(failure)), thrown);
     return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
+}
+
+/** A cancellation also leaves an entry for a step that has not begun. */
+function isUntried(entry: JournalEntry | undefined): boolean {
+  return (entry?.after ?? entry?.triedAfter ?? entry?.generation ?? entry?.undoable) === undefined;
 }
 
 /** The fields that every record of a step has in common. */

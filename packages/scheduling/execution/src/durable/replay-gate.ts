@@ -1,8 +1,8 @@
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import { type Call, CHANGE_PREFIX, findRunEnd, isInPlace, readCalls, toChildRef } from '@reeve/run-log';
+import { type Call, CHANGE_PREFIX, findRunEnd, isInPlace, readCalls, toReachedName } from '@reeve/run-log';
 import { type JournalEntry, toUnreachedChange } from '@reeve/tasks';
-import { describeStep, RUN_END_ENTRY, toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
+import { describeStep, RUN_END_ENTRY } from '@reeve/tasks/journal';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -43,12 +43,9 @@ export class ReplayGate {
     this.#isRetry = findRunEnd(all) !== undefined;
     if (all.length === 0) return;
     const calls = readCalls(all);
-    for (const { kind, name } of calls.filter(
-      (call) => call.after !== undefined && !call.reopened && isInPlace(call),
-    )) {
-      if (kind === 'step') this.#calls.add(name);
-      if (kind === 'child') this.#calls.add(toChildEntryName(toChildRef(name.slice(toChildLabel('').length))));
-    }
+    for (const call of calls)
+      if (call.kind !== 'signal' && call.after !== undefined && !call.reopened && isInPlace(call))
+        this.#calls.add(toReachedName(call));
     // An error outside steps may not recur, so a retry need not come to an answer that no call follows.
     const last = this.#isRetry
       ? calls.reduce((latest, call) => Math.max(latest, toPosition(call)), -1)

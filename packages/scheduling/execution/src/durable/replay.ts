@@ -11,6 +11,7 @@ import { AttemptError } from '../handler/failed-attempt.ts';
 import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
 import { CallPromise } from './call-promise.ts';
+import { DiscardedCalls } from './discarded-calls.ts';
 import { ABORTED, DurableWaits, dropOnError } from './durable-waits.ts';
 import { Interruption } from './interruption.ts';
 import type { Journal } from './journal.ts';
@@ -92,6 +93,7 @@ export class Replay {
   readonly order: OutcomeOrder;
   readonly waits: DurableWaits;
   readonly gate: ReplayGate;
+  readonly discarded: DiscardedCalls;
   readonly undoesFor: Replay | undefined;
   readonly collectsUndos: boolean;
   readonly failures = new NamedFailures();
@@ -125,6 +127,7 @@ export class Replay {
   #output: ReplayPosition = { outcome: 0, write: 0 };
   #calls = 0;
   #openCalls = 0;
+  #openWaits = 0;
   /** The open calls that have to finish before the task can succeed. */
   #requiredCalls = 0;
   /** Those of them that are waits. One that has lost a race may never end. */
@@ -167,6 +170,7 @@ export class Replay {
     });
     this.waits = new DurableWaits(this);
     this.gate = new ReplayGate(this);
+    this.discarded = new DiscardedCalls(this);
   }
 
   /** Aborted when the pass has ended. */
@@ -186,6 +190,11 @@ export class Replay {
 
   get openCalls(): number {
     return this.#openCalls;
+  }
+
+  /** The number of open calls, without sleeps and signal waits. */
+  get openWork(): number {
+    return this.#openCalls - this.#openWaits;
   }
 
   /** Whether the worker is draining or the task is being deferred, so that no further step may start here. */
@@ -272,7 +281,7 @@ export class Replay {
     if (!this.#isHandingOver && !this.gate.isBehind && this.missingChange === undefined)
       void this.waits.closeUnreached();
     // A call at the gate is missing from `conditions`, so nothing would wake the task for it.
-    if (this.#isHandingOver && !this.gate.isOpen) return this.stop();
+    if (this.#isHandingOver && (!this.gate.isOpen || this.discarded.isHolding)) return this.stop();
     this.#finish({ kind: 'suspended', conditions });
   }
 
@@ -308,12 +317,14 @@ export class Replay {
     for (const [signal, { order }] of this.unheeded) if (order === this.lastCallAfter) this.unheeded.delete(signal);
     const opened = { index: this.#calls, after: this.lastCallAfter, isLate: this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
-    if (required === 0) return runThen(runWithinLimits, this.#closeCall);
-    if (interest === undefined) return runThen(runWithinLimits, this.#closeRequiredCall);
-    this.#requiredSignalWaits.add(interest);
+    const close = required === 0 ? this.#closeCall : this.#closeRequiredCall;
+    if (interest === undefined) return runThen(runWithinLimits, close);
+    this.#openWaits += 1;
+    if (required === 1) this.#requiredSignalWaits.add(interest);
     return runThen(runWithinLimits, () => {
+      this.#openWaits -= 1;
       this.#requiredSignalWaits.delete(interest);
-      this.#closeRequiredCall();
+      close();
     });
   }
 
@@ -447,6 +458,7 @@ export class Replay {
   noteFailure(error?: unknown): void {
     this.unfollowedFailure = this.order.lastDelivered;
     this.failures.add(error, [this.order.lastDelivered]);
+    this.discarded.noteFailure(this.order.lastDelivered);
   }
 
   /** Claims a name for the rest of the pass. @throws MisuseError */
@@ -465,6 +477,7 @@ export class Replay {
   reach(name: string): void {
     this.#names.add(name);
     this.gate.reachCall(name);
+    this.discarded.reach(name);
   }
 
   /** @throws MisuseError */

@@ -169,6 +169,7 @@ export class DryRun {
     if (!isFirst) return;
     this.#steps = steps;
     pass.gate.ignoreCalls();
+    pass.discarded.ignore();
     void pass.gate.reached.then(() => this.#notify());
     const toUndo = new Set(listEntriesToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
     if (this.#isUndoing) this.#recorded = this.#recorded.filter(({ id }) => toUndo.has(id));

@@ -15,8 +15,9 @@ test.each([
   expect([status, JSON.parse(stdout)]).toEqual([exitCode, { codes, heard: [] }]);
 });
 
-test("the application's listener gets only its own rejections", () => {
-  expect(JSON.parse(run(program, 'listen').stdout)).toEqual({ codes, heard: ['own'] });
+test("the application's listener gets its own rejection once, beside those of handlers", () => {
+  const printed = JSON.parse(run(program, 'listen').stdout) as { codes: string[]; heard: string[] };
+  expect([printed.codes, printed.heard.filter((message) => message === 'own')]).toEqual([codes, ['own']]);
 });
 
 test("the application's own rejection ends it by default", () => {

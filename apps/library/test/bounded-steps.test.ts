@@ -1,4 +1,3 @@
-import { stat } from 'node:fs/promises';
 import { describe, expect, jest, test } from '@jest/globals';
 import {
   type DurableHandlerContext,
@@ -107,22 +106,6 @@ describe('a cancellation', () => {
     const ended = await run(flow, { cancelAfter: '1h', children: { broken: fail } });
     expect(states(ended).slice(2)).toEqual(['release succeeded', 'tell succeeded']);
     expect(ended.error?.message).toMatch(/^The task was cancelled \(its handler threw: .*no\)$/);
-  });
-
-  test('reaches the next step of a branch that awaits I/O, not only a wait that has lost a race', async () => {
-    const ship = jest.fn<() => Promise<void>>().mockRejectedValueOnce(new Error('closed')).mockResolvedValue();
-    const undo = jest.fn<() => Promise<void>>().mockRejectedValueOnce(new RetryAfter('1s')).mockResolvedValue();
-    const flow: Flow = async ({ step, sleep }) => {
-      await Promise.race([step('quote', noop), sleep('patience', '1d')]);
-      for (let reads = 0; reads < 50; reads += 1) await stat('.');
-      try {
-        await step('ship', ship, { retries: 1, backoff: '4h' });
-      } catch {
-        await step('undo', undo, CLEAN_UP);
-      }
-    };
-    const ended = await run(flow, { cancelAfter: '1h', graceMs: 10_000 });
-    expect([ended.outcome, states(ended).at(-1), ship.mock.calls.length]).toEqual(['cancelled', 'undo succeeded', 1]);
   });
 
   test('keeps its clean-up after RetryAfter', async () => {

@@ -244,14 +244,15 @@ describe('a replay', () => {
     expect(await run(flow)).toMatchObject({ outcome: 'succeeded' });
   });
 
-  test('waits for a branch that computes before its step, which then wins on every pass', async () => {
-    const winners: unknown[] = [];
-    await run(async ({ step, sleep }) => {
-      const hashed = promisify(pbkdf2)('text', 'salt', 1_000, 16, 'sha256').then(() => step('hash', () => 'step'));
-      winners.push(await Promise.race([sleep('patience', '1h'), hashed]));
-      await sleep('later', '1d');
-    });
-    expect(winners).toEqual(['step', 'step', 'step']);
+  test('waits for a handler that computes while no call is open', async () => {
+    const flow: Flow = async ({ step }) => {
+      await promisify(pbkdf2)('text', 'salt', 1_000, 16, 'sha256');
+      await step('charge', () => 1, { undo });
+      throw new Error('sold out');
+    };
+    const undo = jest.fn<() => void>();
+    await run(flow);
+    expect(undo).toHaveBeenCalledTimes(1);
   });
 
   test('ends overdue sleeps in the order of their ends', async () => {

@@ -5,7 +5,6 @@ import { type ChildOptions, checkTask, ReeveError, type TaskId, type TaskReport,
 import { childId } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
-import { runUntracked } from './outside-work.ts';
 
 /** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
@@ -160,7 +159,7 @@ export class ChildAnswers {
     };
     const status = deferred<TaskStatus>();
     this.#running.add(status);
-    void runUntracked(() => runMock(runAll)).then(status.resolve);
+    void runMock(runAll).then(status.resolve);
     return status.promise.finally(() => {
       this.#running.delete(status);
       this.#outwaited.delete(status);

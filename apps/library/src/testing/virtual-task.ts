@@ -4,9 +4,10 @@ import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeCon
 import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
 import type { RejectedSignal, RunDurableOptions, StepCharge } from './durable-run-types.ts';
-import { OutsideWork, runUntracked } from './outside-work.ts';
 import type { StepProbe } from './step-probe.ts';
 import { awaitClockChange, VirtualTime } from './virtual-time.ts';
+
+type Pass = Parameters<NonNullable<ReplayHooks['onPass']>>[0];
 
 /** A handler that loops for ever would hang its test. */
 const RESTARTS_MAX = 10_000;
@@ -53,8 +54,7 @@ export class VirtualTask implements ReplayHooks {
   readonly #openedAt = new Map<string, number>();
   readonly #time: VirtualTime;
   readonly #cancellation = new AbortController();
-  /** Present during a pass. */
-  #outside: OutsideWork | undefined;
+  #pass: Pass | undefined;
   /** The number of running steps. */
   #running = 0;
   #interruption: WakeConditions | 'crash' | undefined;
@@ -65,8 +65,8 @@ export class VirtualTask implements ReplayHooks {
     this.#options = options;
     this.restarts = [...(options.restarts ?? [])];
     this.#entries = new Map(steps.map((entry) => [entry.name, copy(entry)]));
-    const isRunning = () => this.#outside !== undefined;
-    const isBusy = () => this.#running > 0 || childAnswers.isBusy || this.#outside?.isBusy === true;
+    const isRunning = () => this.#pass !== undefined;
+    const isBusy = () => this.#running > 0 || childAnswers.isBusy || this.#pass?.isOutsideSteps === true;
     const findOpenWait = (name: string) => this.#findOpenWait(name);
     const hooks = { isBusy, isRunning, findOpenWait, listEntries: () => this.#entries.values() };
     this.#time = new VirtualTime({ ...options, ...hooks, onCancel: () => this.cancel() });
@@ -94,26 +94,25 @@ export class VirtualTask implements ReplayHooks {
   readonly pace: Pace = {
     afterMicrotasks: (callback) => this.#time.afterTurn(callback),
     pause: (ms, signal) => this.#time.pause(ms, signal),
-    runHandler: (run) => {
-      this.#outside?.close();
-      this.#running = 0;
-      this.#outside = new OutsideWork(() => this.#time.tick());
-      // A handler may await `context.signal` before its first call, so nothing else would start the clock.
-      this.#time.tick();
-      return this.#outside.run(run);
-    },
     runStep: ({ name, ended }, run) => {
       const { crash, probe } = this.#options;
-      const pass = this.#outside;
+      const pass = this.#pass;
       this.#running += 1;
       this.#time.tick();
       void ended.then(() => {
-        if (this.#outside === pass) this.#running -= 1;
+        if (this.#pass === pass) this.#running -= 1;
         this.#time.tick();
       });
-      return runUntracked(async () => (crash?.name === name && probe !== undefined ? probe.run(run) : run()));
+      return crash?.name === name && probe !== undefined ? probe.run(run) : run();
     },
   };
+
+  onPass(pass: Pass): void {
+    this.#pass = pass;
+    this.#running = 0;
+    // A handler may await `context.signal` before its first call, so nothing else would start the clock.
+    this.#time.tick();
+  }
 
   cancel(): void {
     this.#cancellation.abort();
@@ -191,8 +190,7 @@ export class VirtualTask implements ReplayHooks {
     this.#next = undefined;
     this.#interruption = undefined;
     this.#time.clearWaits();
-    this.#outside?.close();
-    this.#outside = undefined;
+    this.#pass = undefined;
     if (interruption === undefined) return false;
     if (interruption === 'crash') {
       this.#options.probe?.onCrash();

@@ -7,7 +7,6 @@ import { type JournalEntry, type OpenWait, ReeveError, type WakeConditions } fro
 import { isSignalName, quoteValue, SIGNAL_NAME_RULE } from '@reeve/sdk/in-handler';
 import { findBareRefusal } from '@reeve/tasks/waits';
 import type { RejectedSignal, RunDurableOptions, ScriptedSignal } from './durable-run-types.ts';
-import { runUntracked } from './outside-work.ts';
 
 /** Captured on import, so that fake timers do not stop virtual time. */
 const [realSetImmediate, realSetTimeout, realClearTimeout] = [setImmediate, setTimeout, clearTimeout];
@@ -164,7 +163,7 @@ export class VirtualTime {
   /** Resolves when the code under test is idle, after `ms` of real time at the latest. Takes no virtual time. */
   async pause(ms: number, signal: AbortSignal): Promise<void> {
     const { promise, resolve } = deferred();
-    const timer = runUntracked(() => realSetTimeout(resolve, ms));
+    const timer = realSetTimeout(resolve, ms);
     const unsubscribe = onAbort(signal, resolve);
     this.#pauses.add(resolve);
     this.tick();
@@ -178,7 +177,7 @@ export class VirtualTime {
   tick(): void {
     if (this.#isTicking) return;
     this.#isTicking = true;
-    runUntracked(() => realSetImmediate(() => this.#onTick()));
+    realSetImmediate(() => this.#onTick());
   }
 
   #onTick(): void {

@@ -5,7 +5,16 @@ import { PAYLOAD_ENTRY, RUN_END_ENTRY, toChildLabel } from '@reeve/tasks/journal
 import { type Call, isFailure, isInPlace, isUndone } from './call.ts';
 import { ChildMarks, parseRunKey, toChildRef } from './child-marks.ts';
 import { listChildren, readCalls, toReachedName } from './journal-calls.ts';
-import { classifyRecord, DISCARDED_ENTRY, type DiscardedWork, findDiscardedWork, findRunEnd, listCommits, type RunEnd, type Table } from './records.ts';
+import {
+  classifyRecord,
+  DISCARDED_ENTRY,
+  type DiscardedWork,
+  findDiscardedWork,
+  findRunEnd,
+  listCommits,
+  type RunEnd,
+  type Table,
+} from './records.ts';
 
 const PAST_TRIES_MAX = 10;
 /** Keeps their entry far below the limit of a value. */

@@ -39,8 +39,7 @@ export interface Pace {
   afterMicrotasks(callback: () => void): void;
   /** Gives code outside steps up to `ms` to make progress. Resolves early if `signal` is aborted. */
   pause(ms: number, signal: AbortSignal): Promise<void>;
-  /** Wrap the handler and the function of each step, so that a virtual clock can tell when they are busy. */
-  runHandler?(run: () => unknown): unknown;
+  /** Wraps the function of each step, so that a virtual clock can tell when it is busy. */
   runStep?(step: Pick<StepExecution, 'name' | 'ended'>, run: () => unknown): unknown;
 }
 
@@ -261,7 +260,7 @@ export class Replay {
         this.#handlerAbort.abort(attemptSignal.reason);
       }),
     ];
-    void (async () => (this.pace.runHandler ?? call)(handler))().then(
+    void (async () => handler())().then(
       (value) => this.#onHandlerEnd({ kind: 'returned', value }),
       (error: unknown) => this.#onHandlerEnd({ kind: 'threw', error }),
     );
@@ -417,7 +416,7 @@ export class Replay {
     const { suspender, order, over } = this;
     if (over.aborted) return true;
     const calls = this.#calls;
-    const isOnItsWay = this.#isOutsideSteps && (this.gate.isBehind || this.collectsUndos);
+    const isOnItsWay = this.isOutsideSteps && (this.gate.isBehind || this.collectsUndos);
     const pause = new AbortController();
     const unsubscribe = onAbort(over.signal, () => pause.abort());
     void order.until(() => pause.signal.aborted || this.#calls > calls || isDone()).then(() => pause.abort());
@@ -545,12 +544,13 @@ export class Replay {
 
   /** Call it after the pass has ended. A handler that misses the deadline for its next call costs its process. */
   leaveHandler(): void {
-    if (!this.#isOutsideSteps) return;
+    if (!this.isOutsideSteps) return;
     const waitMs = this.suspender.limit(OUTSIDE_STEPS_MS) + this.host.graceMs;
-    setTimeout(() => this.#isOutsideSteps && this.host.onAbandon(), waitMs).unref();
+    setTimeout(() => this.isOutsideSteps && this.host.onAbandon(), waitMs).unref();
   }
 
-  get #isOutsideSteps(): boolean {
+  /** Whether the handler has not ended, and awaits something other than a call. */
+  get isOutsideSteps(): boolean {
     return this.#handlerEnd === undefined && this.#openCalls === 0 && !this.#hasWithheldOutcome;
   }
 
@@ -558,7 +558,7 @@ export class Replay {
   abandonHandler(): void {
     if (this.collectsUndos) return;
     if (this.#handlerEnd !== undefined) return this.#finish(this.#handlerEnd);
-    this.#isAbandoned = this.#isOutsideSteps;
+    this.#isAbandoned = this.isOutsideSteps;
     if (this.#isAbandoned) this.host.onAbandon();
     this.#finish({ kind: 'threw', error: new AttemptError(toFailure(abortError('cancelled'))) });
   }
@@ -641,10 +641,6 @@ export class Replay {
 }
 
 function ignore(): void {}
-
-function call(run: () => unknown): unknown {
-  return run();
-}
 
 /**
  * Whether an error that the handler never awaited fails the task. A cancelled call does not, and neither does a failed

@@ -126,6 +126,17 @@ describe('the retry of a plain parent', () => {
     },
   );
 
+  test('is refused after a succeeded child was deleted, until it is fresh', async () => {
+    faults.set('bob', 'down');
+    const task = await reeve.submit('each', { names: ['ada', 'bob'], byKey: true });
+    await task.finished();
+    expect(await reeve.tasks.delete({ parent: task.taskId, state: 'succeeded' })).toMatchObject({ done: 1 });
+    await expect(retry(task)).rejects.toMatchObject({ code: 'task_not_resumable' });
+    faults.set('bob', 'down');
+    await task.retry({ fresh: true });
+    expect(await retry(task, { keep: true })).toEqual(['succeeded', 'ada', 'ada', 'bob']);
+  });
+
   test('is refused after a child has reacted to the failure of another', async () => {
     faults.set('ship', 'down');
     const task = await reeve.submit('plainOrder');
@@ -302,4 +313,15 @@ describe('the retry of a workflow', () => {
     faults.set('part', 'lossy');
     expect(await retry(await submit({ parts: act('part', { shards: 2 }) }))).toEqual(['succeeded', 'part', 'part']);
   });
+});
+
+test('the retry of a workflow does not run a tolerated item again that was deleted', async () => {
+  faults.set('bob', 'down').set('ship', 'down');
+  const task = await submit({
+    bill: { each: ['ada', 'bob'], failuresMax: 1, task: { handler: 'act', payload: { $from: 'item' } } },
+    ship: { after: 'bill', ...act('ship') },
+  });
+  await task.finished();
+  expect(await reeve.tasks.delete({ parent: task.taskId, state: 'failed' })).toMatchObject({ done: 2 });
+  expect(await retry(task)).toEqual(['succeeded', 'ada', 'ship']);
 });

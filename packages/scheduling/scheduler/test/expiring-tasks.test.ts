@@ -24,6 +24,11 @@ function finish(spec: Partial<TaskSpec>, status: Partial<TaskStatus> = {}, taskI
   tree.state.expiringTasks.learn(tree.cluster.task(taskId) as TaskView, { status: found }, 130);
 }
 
+/** Stands for the census, which reads the outcome of a finished task. */
+function count(taskId: TaskId, state: 'succeeded' | 'failed'): void {
+  (tree.cluster.task(taskId) as TaskView).counter = { queue: 'default', state, tasks: 1 };
+}
+
 const take = (now: number, archivedZxid?: number) =>
   tree.state.expiringTasks.take(now, { countMax: 10, archivedZxid }).map(({ taskId }) => taskId);
 
@@ -54,10 +59,24 @@ test.each([
   finish(AT_ONCE, { parent: OTHER });
   expect(take(LATER)).toEqual([]);
   tree.created(tree.layout.status(OTHER));
+  count(OTHER, 'succeeded');
   expect(take(2 * LATER)).toEqual(afterFinish);
   for (const path of [tree.layout.task(OTHER), tree.layout.status(OTHER)]) tree.deleted(path);
   expect(take(3 * LATER)).toEqual([TASK]);
 });
+
+test.each([
+  ['succeeded', [TASK]],
+  ['failed', []],
+] as const)(
+  'ExpiringTasks keeps a child for the retry of a plain parent, unless that has succeeded: %s',
+  (state, taken) => {
+    finish({}, { outcome: state }, OTHER);
+    count(OTHER, state);
+    finish(AT_ONCE, { parent: OTHER });
+    expect(take(LATER)).toEqual(taken);
+  },
+);
 
 const keepFor = (taskId: TaskId, joiner: TaskId) =>
   tree.state.expiringTasks.keepFor(tree.cluster.task(taskId) as TaskView, [idOf(9), joiner]);
@@ -67,11 +86,13 @@ test('ExpiringTasks keeps a task until a task that has joined it finishes', () =
   finish(AT_ONCE);
   expect([take(LATER), keepFor(TASK, OTHER), take(2 * LATER)]).toEqual([[TASK], true, []]);
   tree.created(tree.layout.status(OTHER));
+  count(OTHER, 'succeeded');
   expect([take(2 * LATER), keepFor(TASK, OTHER)]).toEqual([[TASK], false]);
 });
 
 test('ExpiringTasks deletes workflows that have joined each other', () => {
   for (const taskId of [TASK, OTHER])
     finish({ ...AT_ONCE, work: { kind: 'handler', handler: 'workflow:w', payload: null } }, {}, taskId);
+  for (const taskId of [TASK, OTHER]) count(taskId, 'succeeded');
   expect([keepFor(TASK, OTHER), keepFor(OTHER, TASK)]).toEqual([true, false]);
 });

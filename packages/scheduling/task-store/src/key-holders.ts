@@ -160,22 +160,18 @@ function hasUndoneStatus(result: ReadResult | undefined): boolean {
 interface Deletion {
   readonly layout: Layout;
   readonly specs: readonly (TaskSpec | undefined)[];
-  /** The tasks that are deleted so that their work runs again. Their throttles end too. */
-  readonly rerun?: ReadonlySet<TaskId>;
 }
 
 /** Plans the markers that keep a throttle ended once the status of its task is gone. Write them before deleting the tasks. */
 export async function planUndoneMarkers(
   client: Coordination,
-  { layout, specs, rerun }: Deletion,
+  { layout, specs }: Deletion,
   options?: RequestOptions,
 ): Promise<MultiWrite<readonly [string, FoundKey]>> {
   const hashes = specs.flatMap((spec) => spec?.unique?.hash ?? []);
   const keys = hashes.length === 0 ? [] : [...(await readKeys(client, { layout, hashes }, options))];
   return {
-    items: keys.filter(
-      ([, { taskId, task, isCancelled }]) => task === 'finished' && (isCancelled || rerun?.has(taskId)),
-    ),
+    items: keys.filter(([, { task, isCancelled }]) => task === 'finished' && isCancelled),
     toParts: ([hash, { version }]) => [
       { op: 'check', path: layout.unique(hash), version },
       { op: 'create', path: layout.undone(hash, version), data: null },

@@ -102,7 +102,10 @@ function readTask(link: ChildLink, context: Context): Call {
   const name = readKeyStep(link.key);
   const outcome = links.findOutcome(name);
   const end = outcome !== undefined && outcome.run >= link.run ? outcome : undefined;
-  const deleted: StepTaskFacts = { state: end?.state === 'succeeded' ? 'succeeded' : 'failed', began: true };
+  // The deletion of an item that has succeeded refuses the retry, so a missing one has failed if its step allows that.
+  const mayHaveFailed = link.key !== name && !link.joined && workflow.steps[name]?.failuresMax !== undefined;
+  const hasSucceeded = end?.state === 'succeeded' && !mayHaveFailed;
+  const deleted: StepTaskFacts = { state: hasSucceeded ? 'succeeded' : 'failed', began: true };
   const { hasLeftNothing, ...facts } = tasks.get(link.taskId) ?? deleted;
   // A step also fails if it cannot use the result of its task.
   const hasFailed = facts.state === 'succeeded' && link.key === name && end?.state === 'failed';

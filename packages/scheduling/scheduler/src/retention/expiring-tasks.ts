@@ -111,8 +111,8 @@ export class ExpiringTasks {
     const views = readers.flatMap((taskId) => this.#find(taskId) ?? []);
     const holder = views.find((reader) => this.#needsChildren(reader) && !this.#isKeptFor(reader, view));
     // Keep it while a finished reader is uncounted, because the census has yet to read whether that reader is a
-    // workflow.
-    if (holder === undefined) return views.some(({ finished, counter }) => finished && counter === undefined);
+    // workflow, or has failed.
+    if (holder === undefined) return views.some((reader) => reader.finished && !isCounted(reader));
     expiry.holder = holder;
     expiry.dueAt = undefined;
     if (this.#held.get(holder)?.push(expiry) === undefined) this.#held.set(holder, [expiry]);
@@ -136,7 +136,13 @@ export class ExpiringTasks {
   }
 
   #needsChildren(parent: TaskView): boolean {
-    const isResumable = parent.hasJournal || this.#policies.get(parent)?.isWorkflow === true;
+    // The retry of a plain parent reuses its children too, but is rare after a success.
+    const hasFailed = isCounted(parent) && parent.counter?.state !== 'succeeded';
+    const isResumable = hasFailed || parent.hasJournal || this.#policies.get(parent)?.isWorkflow === true;
     return parent.phase !== 'absent' && findNeed({ isFinished: parent.finished, isResumable }) !== undefined;
   }
+}
+
+function isCounted({ counter }: TaskView): boolean {
+  return counter !== undefined && counter.state !== 'unread';
 }

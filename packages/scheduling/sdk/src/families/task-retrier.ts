@@ -105,7 +105,7 @@ export class TaskRetrier {
     const accepted = await this.#planner.plan(log, flags, options);
     const logs = indexLogs(log);
     const resumed = flags.fresh ? [] : accepted.plan.tasks.flatMap(({ taskId }) => logs.get(taskId)?.stored ?? []);
-    const parents = resumed.filter(({ kind }) => kind !== 'plain');
+    const parents = resumed.filter(({ kind, spec }) => kind !== 'plain' || spec.work.kind === 'handler');
     const needed = parents.flatMap(({ taskId, spec, retried }) => [
       taskId,
       ...(retried?.freshRun ? [] : listPredecessors(spec)),

@@ -10,7 +10,7 @@ import { existAll } from '../read-records.ts';
 import type { TaskRun } from '../run-guard.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { hasOwnId } from './child-id.ts';
-import { readFamilyOutlines, type Target } from './family-task.ts';
+import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
 import { findReplayingParent, findUnfinished, isReusing, type ReaderLine, readLines } from './readers.ts';
 
 /** @throws TaskStoreError `task_not_resumable` if a child that the task needs to resume was deleted */
@@ -129,7 +129,7 @@ export async function markOnceAncestors(
 }
 
 /**
- * Plans to mark as incomplete the durable tasks and workflows whose retry would run one of these deleted tasks again.
+ * Plans to mark as incomplete the parents whose retry would run one of these deleted tasks again.
  * Returns the operations to add to each deletion. Write them in order: the first creates a mark, and the others check
  * it.
  */
@@ -152,14 +152,22 @@ export async function planIncompleteMarks(
   const parts = new Map<TaskId, readonly TransactionPart[]>();
   for (const { taskId, spec, znode } of children) {
     const line = lines.get(spec.parent as TaskId);
-    if (line === undefined || !isReusing(line[0], znode.stat.czxid)) continue;
+    if (line === undefined || !isKeptByRetry(line[0], znode.stat.czxid)) continue;
     const path = layout.incomplete(line[0].taskId);
     const mark: TransactionPart = marked.has(path) ? { op: 'check', path } : { op: 'create', path, data: null };
     if (!marked.has(path)) await addPlainFolders(client, toMarkerFolders(layout, line[0].taskId));
     marked.add(path);
     // Check that each ancestor is still finished. One that has been retried meanwhile needs the task, so the deletion
     // must fail.
-    parts.set(taskId, [...line.map((one) => ({ op: 'check' as const, path: layout.status(one.taskId) })), mark]);
+    const finished = line.filter(({ kind, finishedZxid }) => kind !== 'plain' || finishedZxid !== undefined);
+    parts.set(taskId, [...finished.map((one) => ({ op: 'check' as const, path: layout.status(one.taskId) })), mark]);
   }
   return parts;
+}
+
+/** Whether a manual retry of the parent would keep its child with this czxid. */
+function isKeptByRetry(parent: FamilyTask, childZxid: number): boolean {
+  if (parent.kind !== 'plain') return isReusing(parent, childZxid);
+  const startedOverZxid = parent.retried?.freshRun === parent.run ? parent.znode.stat.mzxid : 0;
+  return parent.status?.outcome !== 'succeeded' && Math.max(parent.znode.stat.czxid, startedOverZxid) < childZxid;
 }

@@ -1,4 +1,5 @@
 /** The rules of docs/reference/failures.md, judged by a provider that honours idempotency keys. */
+import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import type { RetryRequest } from '@reeve/run-log';
 import { type DurableHandlerContext, durableHandler, type StepContext } from '@reeve/sdk';
@@ -278,4 +279,14 @@ describe('a wait that loses a race', () => {
     };
     expect((await run(flow, { signals, crashTest: true })).result).toBe(1);
   });
+});
+
+test.each([
+  [{}, 'The task was cancelled; step "charge" may have had an effect, which no undo reverses'],
+  [{ undo: () => {} }, 'The task was cancelled'],
+  [{ repeatable: true }, 'The task was cancelled'],
+])('a cancellation names the step that it has cut off, unless that is not in place: %j', async (options, message) => {
+  const charge = ({ signal }: StepContext) => once(signal, 'abort');
+  const { error } = await run(({ step }) => step('charge', charge, options), { cancelAfter: 1 });
+  expect([error?.message, error?.undoFailed]).toEqual([message, undefined]);
 });

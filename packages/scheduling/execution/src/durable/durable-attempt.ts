@@ -1,4 +1,4 @@
-import { type FinalFailure, findFinalFailure, type RunEnd } from '@reeve/run-log';
+import { type FinalFailure, findFinalFailure, isInPlace, type RunEnd, readCalls } from '@reeve/run-log';
 import { type DurableHandlerContext, type Schema, StepFailedError } from '@reeve/sdk/handlers';
 import { findReturnError } from '@reeve/sdk/return-check';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
@@ -187,8 +187,8 @@ export class DurableAttempt {
     if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
     const { limit, isNoticeable } = replay.interruption;
     if (end.kind === 'returned' && limit === undefined && !isNoticeable) return end.value;
-    if (journal.cancellation.aborted) this.#verdict = withRefused(toCancelledError(end, replay), replay);
-    else if (limit !== undefined) this.#verdict = withRefused(toLimitError(end, limit, replay), replay);
+    if (journal.cancellation.aborted) this.#verdict = withNotes(toCancelledError(end, replay), replay);
+    else if (limit !== undefined) this.#verdict = withNotes(toLimitError(end, limit, replay), replay);
     if (this.#verdict !== undefined) throw this.#verdict;
     if (end.kind === 'returned') return end.value;
     if (end.kind === 'threw') {
@@ -361,13 +361,25 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
   );
 }
 
-/** A refused call may have been a clean-up, so it is reported like a failed undo. */
-function withRefused(verdict: AttemptError, replay: Replay): AttemptError {
+/** Names the calls that the interruption has left in doubt. A refused one may have been a clean-up, and so counts as a failed undo. */
+function withNotes(verdict: AttemptError, replay: Replay): AttemptError {
   const { failure } = verdict;
-  const note = describeRefused(replay);
-  if (note === '') return verdict;
-  const message = toClause(failure.error.message) + note;
-  return new AttemptError({ ...failure, error: { ...failure.error, message, undoFailed: true } });
+  const [cutOff, refused] = [describeCutOff(replay), describeRefused(replay)];
+  if (cutOff + refused === '') return verdict;
+  const message = toClause(failure.error.message) + cutOff + refused;
+  return new AttemptError({
+    ...failure,
+    error: { ...failure.error, message, ...(refused !== '' && { undoFailed: true }) },
+  });
+}
+
+function describeCutOff({ entries }: Replay): string {
+  const steps = readCalls(entries.all)
+    .filter(
+      (call) => call.kind === 'step' && call.state === 'interrupted' && call.undo === undefined && isInPlace(call),
+    )
+    .map(({ name }) => describeStep(name));
+  return steps.length === 0 ? '' : `; ${formatNames(steps)} may have had an effect, which no undo reverses`;
 }
 
 function describeRefused({ interruption: { refused } }: Replay): string {

@@ -92,6 +92,20 @@ describe('a wait that has lost a race', () => {
       ({ waitForSignal, sleep }) =>
         Promise.race([Promise.all([waitForSignal('a', APPROVE), waitForSignal('other')]), sleep('s', '1h')]),
     ],
+    [
+      'a branch that reacts to the signal',
+      (context) =>
+        Promise.race([ask(context, 'a').then(() => context.step('note', () => {})), context.sleep('s', '1h')]),
+    ],
+    [
+      'a branch that waits after it has lost',
+      (context) => Promise.race([context.sleep('slow', '90m').then(() => ask(context, 'a')), context.sleep('s', '1h')]),
+    ],
+    [
+      'a race that loses another',
+      ({ waitForSignal, sleep }) =>
+        Promise.race([Promise.race([waitForSignal('a', APPROVE), sleep('long', '9d')]), sleep('s', '1h')]),
+    ],
   ])('fails the task if a native race cannot close it: %s', async (_, race) => {
     const flow: Flow = async (context) => {
       await race(context);
@@ -100,6 +114,32 @@ describe('a wait that has lost a race', () => {
     };
     const { error } = await run(flow, { signals });
     expect(error).toMatchObject({ code: 'step_invalid', message: expect.stringContaining('context.race()') });
+  });
+
+  test('fails the task if it begins after the wait of the winner, and takes its signal', async () => {
+    const flow: Flow = async (context) => {
+      await Promise.race([context.sleep('slow', '90m').then(() => ask(context, 'a')), context.sleep('s', '1h')]);
+      return context.waitForSignal('b', { ...APPROVE, timeout: '1d' });
+    };
+    const { error } = await run(flow, { signals });
+    expect(error).toMatchObject({ code: 'step_invalid', message: expect.stringContaining('context.race()') });
+  });
+
+  test('is not confused with a loop that takes signals beside another branch', async () => {
+    const flow: Flow = async (context) => {
+      const listen = async () => {
+        for (const turn of [1, 2, 3]) {
+          await Promise.all([ask(context, `message ${turn}`), context.sleep(`at least ${turn}`, '3h')]);
+          await context.step(`reply ${turn}`, () => {});
+        }
+      };
+      const work = async () => {
+        for (const turn of [1, 2, 3]) await context.sleep(`work ${turn}`, '100m');
+      };
+      await Promise.all([listen(), work()]);
+    };
+    const messages = (['2h', '4h', '5h'] as const).map((after) => ({ name: 'approve', id: after, after }));
+    expect((await run(flow, { signals: messages })).outcome).toBe('succeeded');
   });
 
   test('leaves a signal to a later wait if its async function has been in several races', async () => {

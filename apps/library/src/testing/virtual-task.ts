@@ -1,7 +1,7 @@
 import { type AttemptResult, UndoTracker } from '@reeve/execution/pool';
 import type { Journal, LoadedJournal, Pace, ReplayHooks, RunningAttempt } from '@reeve/execution/runtime';
 import { type JournalEntry, type OpenWait, ReeveError, type TaskId, type WakeConditions } from '@reeve/sdk';
-import { decideWait, isOpenWait, type WaitTerms } from '@reeve/tasks/waits';
+import { decideWait, isOpenWait, listOutrunWaits, type WaitTerms } from '@reeve/tasks/waits';
 import type { ChildAnswers } from './child-answers.ts';
 import type { RejectedSignal, RunDurableOptions, StepCharge } from './durable-run-types.ts';
 import type { StepProbe } from './step-probe.ts';
@@ -245,6 +245,8 @@ export class VirtualTask implements ReplayHooks {
   #findOpenWait(name: string): OpenWait | undefined {
     const entry = this.#entries.get(name);
     if (entry === undefined || !isOpenWait(entry)) return undefined;
+    if (entry.race !== undefined && listOutrunWaits([...this.#entries.values()], () => false).has(name))
+      return undefined;
     const { signals = [], wakeAt } = entry;
     const startedAt = this.#openedAt.get(name) ?? this.#options.startedAt;
     return { name, signals, startedAt, ...(wakeAt !== undefined && { timeoutAt: wakeAt }) };

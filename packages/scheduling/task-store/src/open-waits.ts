@@ -7,9 +7,11 @@ import {
   isOpenWait,
   isWorkflow,
   type Layout,
+  listOutrunWaits,
   listSignalReceivers,
   type OpenWait,
   parseAnswerName,
+  parseSignalName,
   type SignalReceiver,
   type SignalRequest,
   type TaskId,
@@ -135,13 +137,20 @@ export class WaitFinder {
     // The sender of an answer writes the folder to learn the time, so a wait that has refused one is not listed.
     const now = Math.max(query.now ?? 0, findStat(stored)?.mtime ?? 0);
     const answered = new Set([...earlier, ...children].map(parseAnswerName));
+    const plain = [...earlier, ...children].filter((child) => parseAnswerName(child) === undefined);
+    const pending = new Set(plain.map(parseSignalName));
+    const outrun = listOutrunWaits(
+      znodes.map(({ entry }) => entry),
+      ({ name, signals = [] }) => answered.has(hashEntryName(name)) || signals.some((one) => pending.has(one)),
+    );
+    const isTaken = (name: string) => answered.has(hashEntryName(name)) || outrun.has(name);
     // The clean-up of a workflow may begin a wait after the cancellation.
     const cancelZxid = findStat(cancel)?.czxid ?? 0;
     const open = znodes.flatMap((znode): WaitTarget[] => {
       const { entry, czxid } = znode;
       const { signals = [], startedAt, wakeAt } = entry;
       const isOver = czxid < cancelZxid || (wakeAt !== undefined && wakeAt <= now);
-      if (!isOpenWait(entry) || isOver || answered.has(hashEntryName(entry.name))) return [];
+      if (!isOpenWait(entry) || isOver || isTaken(entry.name)) return [];
       const name = toWaitName(entry.name, spec);
       const wait = { name, signals, startedAt, ...(wakeAt !== undefined && { timeoutAt: wakeAt }) };
       return [{ wait, ownName: name, znode, task, folder }];
@@ -150,9 +159,9 @@ export class WaitFinder {
     const runZxid = run === 0 ? 0 : task.znode.stat.mzxid;
     const ended = znodes.filter(({ entry, czxid }) => entry.state !== 'pending' && czxid > runZxid);
     const decided = new Set(ended.map(({ entry }) => toWaitName(entry.name, spec)));
-    const closed = znodes.flatMap(({ entry }) => (entry.closed ? entry.name : []));
+    const closed = znodes.flatMap(({ entry }) => (entry.closed || outrun.has(entry.name) ? entry.name : []));
     const requests = all.flatMap(({ entry }): SignalRequest[] => {
-      const isOver = znodes !== all || entry.state !== 'pending' || answered.has(hashEntryName(entry.name));
+      const isOver = znodes !== all || entry.state !== 'pending' || isTaken(entry.name);
       return entry.kind === 'signal' ? [{ entry, isOver }] : [];
     });
     return { task, open, decided, closed, requests, now };

@@ -214,7 +214,11 @@ export class SignalStore {
     const { submittedAt } = spec;
     if (submittedAt !== (wanted ?? submittedAt)) throw new TaskStoreError({ code: 'task_unknown', taskId });
     const run = runNumber(version, spec);
-    const { awaited = [] } = (run > 0 && task !== undefined && 'data' in task && decodeRetried(task.data)) || {};
+    const {
+      awaited = [],
+      askedBefore,
+      freshRun = 0,
+    } = (run > 0 && task !== undefined && 'data' in task && decodeRetried(task.data)) || {};
     const since = awaited.flatMap((one) => (one.signal === signal.name ? one.run : []));
     const receipt = toReceiptName([submittedAt, signal.name, id, ...since]);
     const children = listing !== undefined && 'children' in listing ? listing.children : [];
@@ -226,6 +230,10 @@ export class SignalStore {
       return { taskKeyId: spec.encryptionKeyId };
     const bareReceipts = isBare ? [toReceiptName([submittedAt, signal.name, run])] : [];
     if (bareReceipts.some((name) => children.includes(name))) return 'repeated';
+    const isAmbiguous = isBare === true || (sending.to !== undefined && sending.to.startedAt === undefined);
+    // After a restart, a name stands for whichever wait has it.
+    const hasRestarted = spec.restarted !== undefined && spec.restarted.firstRun - spec.restarted.count >= freshRun;
+    if (isAmbiguous && !hasRestarted && askedBefore?.includes(signal.name)) return 'renewed';
     // The record of a workflow decides where the signal goes.
     if (isWorkflow(spec)) requireMigrated(layout, toDataRecord(layout, dataVersion));
     const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;

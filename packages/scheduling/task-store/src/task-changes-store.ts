@@ -60,6 +60,9 @@ import { withWork } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 import { reclaimParts } from './unique-store.ts';
 
+/** Bounds `Retried.askedBefore`, which is stored with the spec. The latest names stay. */
+const ASKED_SIGNALS_MAX = 200;
+
 /** The tasks that a call changed. It did not apply to the others. */
 export type ChangedTasks = readonly TaskId[];
 
@@ -96,8 +99,6 @@ interface RedriveOptions extends FinishedRunOptions, RetryWrite {
 }
 
 interface RemoveOptions extends FinishedRunOptions {
-  /** Whether the retry of their parent is meant to run the tasks again. Otherwise that retry is refused. */
-  readonly isRerun?: boolean;
   /** Keeps the tasks for which it is false. */
   readonly isSelected?: (run: TaskRun) => boolean;
 }
@@ -175,14 +176,23 @@ export class TaskChangesStore {
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `task_superseded`, `retry_in_doubt`
    */
   async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const { retried, fresh, cuts, flags, keyedChildren = [], request, pages, work, ...options } = redrive;
+    const { retried, fresh, askedBefore, cuts, flags, keyedChildren = [], request, pages, work, ...options } = redrive;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
       const next = await this.#planNextRun(
         run,
-        { retried, fresh, ...(cuts && { cuts }), ...(flags && { flags }), request, pages, work },
+        {
+          retried,
+          fresh,
+          ...(askedBefore && { askedBefore }),
+          ...(cuts && { cuts }),
+          ...(flags && { flags }),
+          request,
+          pages,
+          work,
+        },
         options,
       );
       const parts = [...(await this.#planChildKeyChecks(keyedChildren, options)), ...next];
@@ -228,7 +238,7 @@ export class TaskChangesStore {
 
   async #planNextRun(
     run: TaskRun,
-    { retried, fresh, cuts, flags, request, pages = [], work }: RedriveOptions,
+    { retried, fresh, askedBefore = [], cuts, flags, request, pages = [], work }: RedriveOptions,
     options: RedriveOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
@@ -236,10 +246,12 @@ export class TaskChangesStore {
     const [earlier, last] = [decodeRetried(data), runNumber(stat.version, spec)];
     const freshRun = fresh === true ? last + 1 : earlier?.freshRun;
     const finished = retried && (await this.#readFinishedZxid(taskId, options));
+    const asked = [...new Set([...(earlier?.askedBefore ?? []), ...askedBefore])].slice(-ASKED_SIGNALS_MAX);
     const record = retried && {
       ...retried,
       ...finished,
       ...(freshRun !== undefined && { freshRun }),
+      ...(asked.length > 0 && { askedBefore: asked }),
       ...(fresh !== true && { childRun: earlier?.childRun ?? last }),
       ...(cuts && { cuts }),
       ...(flags && { flags }),
@@ -410,7 +422,6 @@ export class TaskChangesStore {
     { isSelected = () => true, ...options }: RemoveOptions = {},
   ): Promise<ChangedTasks> {
     const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
-    const { isRerun, ...request } = options;
     const removed = new Set<TaskId>();
     // One generation at a time: a parent could otherwise be retried after it has lost some of its children.
     for (let left = taskIds; left.length > 0;) {
@@ -418,32 +429,30 @@ export class TaskChangesStore {
       const plan: RunChange['plan'] = async (runs) => {
         const { eldest, descendants } = splitGenerations(runs.filter(isSelected));
         for (const { taskId } of descendants) later.push(taskId);
-        if (isRerun !== true)
-          await markOnceAncestors({ client: this.#client, layout: this.#layout }, descendants, request);
+        await markOnceAncestors({ client: this.#client, layout: this.#layout }, descendants, options);
         return this.#planRemove(eldest, options);
       };
-      for (const taskId of await this.#change(left, { reads: 'outlines', plan, isDone }, request)) removed.add(taskId);
+      for (const taskId of await this.#change(left, { reads: 'outlines', plan, isDone }, options)) removed.add(taskId);
       left = later;
     }
     return taskIds.filter((taskId) => removed.has(taskId));
   }
 
-  async #planRemove(runs: readonly TaskRun[], { isRerun, ...options }: RemoveOptions): Promise<readonly RunWrite[]> {
+  async #planRemove(runs: readonly TaskRun[], options: FinishedRunOptions): Promise<readonly RunWrite[]> {
     const layout = this.#layout;
     const target = { client: this.#client, layout };
     const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
     const finished = await this.#findRemovable(runs, existing, options);
-    if (isRerun !== true) await markOnceAncestors(target, finished, options);
-    const marks = isRerun ? undefined : await planIncompleteMarks(target, finished, options);
+    await markOnceAncestors(target, finished, options);
+    const marks = await planIncompleteMarks(target, finished, options);
     const specs = finished.map(({ spec }) => spec);
-    const rerun = new Set(isRerun ? finished.map(({ taskId }) => taskId) : []);
-    await this.#write(await planUndoneMarkers(this.#client, { layout, specs, rerun }, options), options);
+    await this.#write(await planUndoneMarkers(this.#client, { layout, specs }, options), options);
     const journals = await this.#planJournalDeletes(finished, options);
     await notifyJoiners({ ...target, write: this.#write }, finished, options);
     const notices = await planOwedNotices(target, finished, options);
     return finished.map((run) => {
       const { taskId, znode } = run;
-      const related = [notices, marks, journals].flatMap((parts) => parts?.get(taskId) ?? []);
+      const related = [notices, marks, journals].flatMap((parts) => parts.get(taskId) ?? []);
       const task = { op: 'delete', path: layout.task(taskId), version: znode.stat.version } as const;
       return { run, parts: [...related, task, ...this.#deleteEnd(taskId, existing)] };
     });

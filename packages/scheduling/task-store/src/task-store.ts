@@ -284,6 +284,6 @@ export function decodeStatusEvent(content: Znode): TaskStatus | undefined {
 }
 
 /** Leaves out the plan, which only the next run needs. */
-function toShownRetry({ cuts: _, flags: __, childRun: ___, ...shown }: Retried): Retried {
+function toShownRetry({ cuts: _, flags: __, childRun: ___, askedBefore: ____, ...shown }: Retried): Retried {
   return shown;
 }

@@ -1,3 +1,5 @@
+import { toHash } from './journal-table.ts';
+
 /** The members of a race subscribe with the same function, which resolves it. */
 const races = new WeakMap<object, Race>();
 
@@ -13,12 +15,20 @@ export class CallPromise<T> extends Promise<T> {
   isObserved = false;
   /** Whether it has been in a race with another such promise. */
   isRaced = false;
-  /** Called in the context of each subscriber. */
+  isInContextRace = false;
+  /** The number of the last outcome that the handler had received when it last subscribed. */
+  awaitedAfter: number | undefined;
+  /** Set for a signal wait. */
+  waitName: string | undefined;
+  /** Called in the context of each subscriber, also of a derived promise. */
   onObserve: (() => void) | undefined;
-  /** Called when `isLost` has changed. */
+  /** Called when `isLost` or `race` may have changed. */
   onChange: (() => void) | undefined;
   #subscribers = 0;
   #source: CallPromise<unknown> | undefined;
+  /** Set for the promise of `context.race()`. */
+  #members: readonly CallPromise<unknown>[] | undefined;
+  #race: string | undefined;
   /** `resolved`: a call of `then` may follow for the same subscriber. */
   #phase: 'idle' | 'resolved' | 'deriving' = 'idle';
 
@@ -37,6 +47,11 @@ export class CallPromise<T> extends Promise<T> {
   /** Implements `context.race()`. Unlike in a native race, any promise can make a wait lose, also from an outer race. */
   static raceAll(items: readonly unknown[]): Promise<unknown> {
     const members = items.filter((item) => item instanceof CallPromise);
+    const calls = members.flatMap((member) => member.#listCalls());
+    const waits = calls.filter(({ waitName }) => waitName !== undefined);
+    const id = waits.length > 1 ? toHash(JSON.stringify(waits.map(({ waitName }) => waitName))) : undefined;
+    for (const call of calls) call.isInContextRace = true;
+    for (const wait of waits) wait.#setRace(id);
     let [hasEnded, isListening] = [false, true];
     const update = () => {
       if (isListening === !(hasEnded || race.isLost)) return;
@@ -46,6 +61,7 @@ export class CallPromise<T> extends Promise<T> {
     const race = new CallPromise<unknown>((resolve, reject) => {
       const end = (settle: (outcome: unknown) => void) => (outcome: unknown) => {
         hasEnded = true;
+        for (const wait of waits) if (wait.#race === id) wait.#setRace(undefined);
         update();
         settle(outcome);
       };
@@ -58,12 +74,18 @@ export class CallPromise<T> extends Promise<T> {
       }
     });
     race.onChange = update;
+    race.#members = members;
     return race;
   }
 
   /** Whether each subscriber was a race that has ended. A new subscriber makes it false again. */
   get isLost(): boolean {
     return this.isObserved && this.#subscribers === 0;
+  }
+
+  /** Identifies the `context.race()` of several signal waits that is its only subscriber. */
+  get race(): string | undefined {
+    return this.#subscribers === 1 ? this.#race : undefined;
   }
 
   // biome-ignore lint/suspicious/noThenProperty: it is a promise.
@@ -76,6 +98,7 @@ export class CallPromise<T> extends Promise<T> {
     if (onValue?.name === '' && onError?.name === '') this.#enterRace(onValue, onError);
     const derived = this.#derive(onValue, onError);
     derived.#source = this;
+    derived.onObserve = this.onObserve;
     return derived;
   }
 
@@ -105,6 +128,18 @@ export class CallPromise<T> extends Promise<T> {
     void this.#derive(end, () => race.endsOnError && end());
   }
 
+  /** The calls from which it derives. */
+  #listCalls(): readonly CallPromise<unknown>[] {
+    if (this.#source !== undefined) return this.#source.#listCalls();
+    return this.#members?.flatMap((member) => member.#listCalls()) ?? [this];
+  }
+
+  #setRace(id: string | undefined): void {
+    if (id === this.#race) return;
+    this.#race = id;
+    this.onChange?.();
+  }
+
   #markRaced(): void {
     this.isRaced = true;
     if (this.#source !== undefined) this.#source.#markRaced();
@@ -119,8 +154,7 @@ export class CallPromise<T> extends Promise<T> {
     const wasLost = this.isLost;
     this.isObserved = true;
     this.#subscribers += change;
-    if (this.isLost === wasLost) return;
-    if (this.#source !== undefined) this.#source.#count(wasLost ? 1 : -1);
-    this.onChange?.();
+    if (this.isLost !== wasLost && this.#source !== undefined) this.#source.#count(wasLost ? 1 : -1);
+    if (this.isLost !== wasLost || this.#race !== undefined) this.onChange?.();
   }
 }

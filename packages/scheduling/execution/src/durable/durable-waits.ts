@@ -71,7 +71,11 @@ export class DurableWaits {
     if (recorded !== undefined && recorded.state !== 'pending') return recorded;
     const startedAt = journal.now();
     const endAt = durationMs === undefined ? wakeAt : startedAt + durationMs;
-    const { closed: _, ...stored }: JournalEntry = recorded ?? {
+    const {
+      closed: _,
+      race: __,
+      ...stored
+    }: JournalEntry = recorded ?? {
       name,
       kind,
       state: 'pending',
@@ -95,6 +99,10 @@ export class DurableWaits {
     const { journal, suspender } = this.#options;
     const conditions = wait.until === undefined ? {} : { until: wait.until };
     if (!stop.aborted) await suspender.wait(wait, journal.wait(conditions, stop));
+  }
+
+  findOlder(signal: string, after: number): string | undefined {
+    return this.#listeners.findOlder(signal, after);
   }
 
   /** Closes the open waits that changed code has not reached. Their answers would wake the task again and again. */
@@ -137,14 +145,15 @@ export class DurableWaits {
       if (over?.aborted) return entry;
       const terms = this.#listeners.watch(listener);
       const { accepts } = terms;
+      const open = withRace(entry, terms);
       // A wait that has lost a race is closed, and receives only an answer that was accepted before that.
       const decided = await this.#decide(
-        entry,
+        open,
         accepts ? { accepts } : { accepts: [], otherwise: toClosed(entry) },
         turn,
       );
       if (decided !== undefined) return decided;
-      const wanted = terms.accepts === undefined ? toClosed(entry) : entry;
+      const wanted = terms.accepts === undefined ? toClosed(entry) : open;
       if (!this.#isStored(wanted)) await suspender.work(() => entries.record(wanted));
       turn = await this.#awaitTurn(entry, terms, stop);
     }
@@ -167,7 +176,8 @@ export class DurableWaits {
     if (sentAt === undefined && now < wakeAt) {
       if (isNew) return order.reserve();
       const terms = this.#listeners.watch(listener);
-      if (this.#isStored(entry) && terms.accepts !== undefined) return this.#awaitTurn(entry, terms, stop);
+      if (this.#isStored(withRace(entry, terms)) && terms.accepts !== undefined)
+        return this.#awaitTurn(entry, terms, stop);
     }
     return (await order.arrive({ at: Math.min(sentAt ?? now, wakeAt) }))?.turn;
   }
@@ -210,9 +220,14 @@ export class DurableWaits {
     return decided;
   }
 
-  #isStored({ name, signals, closed }: JournalEntry): boolean {
+  #isStored({ name, signals, closed, race }: JournalEntry): boolean {
     const stored = this.#options.entries.find(name);
-    return stored !== undefined && stored.closed === closed && String(stored.signals) === String(signals);
+    return (
+      stored !== undefined &&
+      stored.closed === closed &&
+      stored.race === race &&
+      String(stored.signals) === String(signals)
+    );
   }
 }
 
@@ -223,6 +238,10 @@ export function isDiscardedWait({ state, closed, signals, after, generation }: J
     closed === true &&
     (signals === undefined || (after === undefined && generation !== undefined))
   );
+}
+
+function withRace(entry: JournalEntry, { race }: Terms): JournalEntry {
+  return race === undefined ? entry : { ...entry, race };
 }
 
 function place(entry: JournalEntry, turn: Turn | undefined): JournalEntry {

@@ -23,6 +23,7 @@ import { type Admission, OutcomeOrder } from './outcome-order.ts';
 import { Rejections } from './rejections.ts';
 import { ReplayGate } from './replay-gate.ts';
 import { runThen } from './run-then.ts';
+import { SignalBranches } from './signal-branches.ts';
 import { StepAdmission } from './step-admission.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
@@ -91,6 +92,7 @@ export class Replay {
   readonly orderLog: JournalTable<number>;
   readonly order: OutcomeOrder;
   readonly waits: DurableWaits;
+  readonly branches: SignalBranches;
   readonly gate: ReplayGate;
   readonly discarded: DiscardedCalls;
   readonly undoesFor: Replay | undefined;
@@ -98,8 +100,6 @@ export class Replay {
   readonly failures = new NamedFailures();
   /** The sleeps that have not ended. */
   readonly sleeps = new Map<string, { readonly promise: CallPromise<unknown>; readonly after: number }>();
-  /** By signal, the wait that has taken it after the handler had moved on, unless a call has followed that directly. */
-  readonly unheeded = new Map<string, { readonly wait: string; readonly order: number }>();
   /** The outcome that the latest call follows. */
   lastCallAfter = 0;
   /** Whether a branch may have lost a race: the handler has called `race()`, or a call has ended while another was open. */
@@ -168,6 +168,7 @@ export class Replay {
       permits: this.admission,
     });
     this.waits = new DurableWaits(this);
+    this.branches = new SignalBranches(this.order);
     this.gate = new ReplayGate(this);
     this.discarded = new DiscardedCalls(this);
   }
@@ -277,6 +278,9 @@ export class Replay {
   }
 
   #suspend(conditions: WakeConditions): void {
+    const isIdle = this.#handlerEnd === undefined && !this.#isHandingOver && !this.collectsUndos;
+    const missed = isIdle ? this.branches.findMissed(this.waits) : undefined;
+    if (missed !== undefined) return this.fail(missed);
     if (!this.#isHandingOver && !this.gate.isBehind && this.missingChange === undefined)
       void this.waits.closeUnreached();
     // A call at the gate is missing from `conditions`, so nothing would wake the task for it.
@@ -313,7 +317,6 @@ export class Replay {
     this.#openCalls += 1;
     this.#requiredCalls += required;
     this.lastCallAfter = this.order.lastDelivered;
-    for (const [signal, { order }] of this.unheeded) if (order === this.lastCallAfter) this.unheeded.delete(signal);
     const opened = { index: this.#calls, after: this.lastCallAfter, isLate: this.isCleaningUp };
     const runWithinLimits = () => runThen(() => run(opened), ignore).catch((error) => this.#holdAtLimit(opened, error));
     const close = required === 0 ? this.#closeCall : this.#closeRequiredCall;
@@ -346,12 +349,13 @@ export class Replay {
   };
 
   /** The promise that the handler gets for an outcome. Misuse ends the pass, and the promise never settles. */
-  expose<T>(outcome: Promise<T>, onObserve?: () => void): CallPromise<T> {
+  expose<T>(outcome: Promise<T>): CallPromise<T> {
     let isAwaitedByStep = false;
     let withheld: (() => void) | undefined;
     // Once the pass has ended, outcomes are no longer ordered, so they are withheld from the handler. A running step
     // that awaits one still gets it, because the pass waits for that step.
     const deliver = (settle: () => void) => {
+      this.branches.noteOutcome(promise.isLost ? undefined : promise.awaitedAfter);
       if (!this.over.aborted || isAwaitedByStep) return settle();
       withheld = settle;
       if (this.runningSteps.size > 0) void this.#awaitStuckStep().then(() => this.runningSteps.size > 0 && settle());
@@ -371,7 +375,8 @@ export class Replay {
       );
     });
     promise.onObserve = () => {
-      onObserve?.();
+      promise.awaitedAfter = this.order.lastDelivered;
+      this.branches.noteAwait();
       if (StepExecution.findCaller(this) === undefined) return;
       isAwaitedByStep = true;
       withheld?.();
@@ -381,7 +386,7 @@ export class Replay {
 
   /**
    * Resolves when steps have run so long after the end of the pass that they may be stuck on a withheld outcome.
-   * `onObserve` misses a step that awaits it through a promise that the handler has derived.
+   * `onObserve` misses a step that awaits it through an `async` function or a combinator.
    */
   #awaitStuckStep(): Promise<void> {
     this.#stuckStep ??= this.pace.pause(STUCK_STEP_MS, this.#closed.signal);

@@ -1,7 +1,7 @@
 import type { CallPromise } from './call-promise.ts';
 
 /** Reports when a wait has lost a race, and when the handler awaits it again. */
-export type Interest = Pick<CallPromise<unknown>, 'isLost' | 'onChange'>;
+export type Interest = Pick<CallPromise<unknown>, 'isLost' | 'race' | 'onChange'>;
 
 /** A signal wait that a pass has reached and not decided. */
 export interface Listener {
@@ -16,12 +16,13 @@ export interface Listener {
 export interface Terms {
   /** The names of the signals without a `wait` that it takes. Undefined while it has lost a race. */
   readonly accepts: readonly string[] | undefined;
+  /** See `JournalEntry`. */
+  readonly race: string | undefined;
   /** Aborted when these terms have changed. */
   readonly changed: AbortSignal;
 }
 
-interface Watch {
-  readonly accepts: Terms['accepts'];
+interface Watch extends Omit<Terms, 'changed'> {
   readonly controller: AbortController;
 }
 
@@ -49,9 +50,17 @@ export class SignalListeners {
   }
 
   watch(listener: Listener): Terms {
-    const watch = { accepts: this.#listAccepted(listener), controller: new AbortController() };
-    this.#watches.set(listener, watch);
-    return { accepts: watch.accepts, changed: watch.controller.signal };
+    const terms = { accepts: this.#listAccepted(listener), race: listener.interest?.race };
+    const controller = new AbortController();
+    this.#watches.set(listener, { ...terms, controller });
+    return { ...terms, changed: controller.signal };
+  }
+
+  /** Names an open wait without `keepOpen` that accepts the signal, and has begun before the outcome `after`. */
+  findOlder(signal: string, after: number): string | undefined {
+    const isOlder = ({ signals, since, interest }: Listener) =>
+      since < after && interest?.isLost === false && signals.includes(signal);
+    return this.#listeners.values().find(isOlder)?.name;
   }
 
   #update(): void {
@@ -61,8 +70,9 @@ export class SignalListeners {
       if (interest?.isLost !== true)
         for (const name of signals) latest.set(name, Math.max(since, latest.get(name) ?? 0));
     }
-    for (const [listener, { accepts, controller }] of this.#watches) {
-      if (accepts?.join() !== this.#listAccepted(listener)?.join()) controller.abort();
+    for (const [listener, { accepts, race, controller }] of this.#watches) {
+      if (accepts?.join() !== this.#listAccepted(listener)?.join() || race !== listener.interest?.race)
+        controller.abort();
     }
   }
 

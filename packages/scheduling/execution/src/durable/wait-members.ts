@@ -5,8 +5,8 @@ import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from 
 import type { Call } from './call.ts';
 import type { CallPromise } from './call-promise.ts';
 import { isDiscardedWait, type WaitRequest } from './durable-waits.ts';
-import { misuse } from './misuse-error.ts';
 import type { Replay } from './replay.ts';
+import { RACE_ADVICE } from './signal-branches.ts';
 
 interface Wait<T> {
   readonly name: string;
@@ -14,7 +14,7 @@ interface Wait<T> {
   readonly example: string;
   /** A wait that has begun keeps its end, so this must not validate what a replay passes for it. */
   readonly toRequest: (begun: JournalEntry | undefined) => WaitRequest;
-  readonly toValue: (entry: JournalEntry, delivery: { readonly isOvertaken: boolean }) => T;
+  readonly toValue: (entry: JournalEntry, promise: CallPromise<unknown>) => T;
 }
 
 type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
@@ -38,18 +38,26 @@ export function createWaitMembers(replay: Replay): WaitMembers {
         name,
         example: "waitForSignal('approve', { timeout: '3d' })",
         toRequest: (begun) => {
-          if (begun !== undefined && begun.state !== 'pending') return { name, signals: [], durationMs: undefined };
+          if (begun !== undefined && begun.state !== 'pending') {
+            replay.branches.noteWait(name, begun.signals ?? []);
+            return { name, signals: [], durationMs: undefined };
+          }
           const given = begun === undefined ? options : { ...options, timeout: undefined, until: undefined };
           const request = toSignalRequest(name, given, replay.journal.now());
-          if (begun === undefined) refuseUnheeded(replay, request);
+          const missed = replay.branches.noteWait(name, request.signals ?? []);
+          if (missed !== undefined && begun === undefined && !replay.isCleaningUp) throw missed;
           return request;
         },
-        toValue: ({ signal, answered, order = 0 }, { isOvertaken }) => {
+        toValue: ({ signal, answered, after = 0 }, { awaitedAfter, isRaced, isInContextRace }) => {
           if (signal === undefined) return void replay.noteFailure();
-          if (isOvertaken && options?.keepOpen !== true) {
-            if (answered) replay.warn(describeOvertaken(name));
-            else replay.unheeded.set(signal.name, { wait: name, order });
-          }
+          // Any other wait may belong to a branch that has lost a native race.
+          const isWanted = options?.keepOpen === true || isInContextRace || awaitedAfter === undefined;
+          if (!isWanted && !answered && replay.openCalls > 1)
+            replay.branches.take(signal.name, { wait: name, after, awaitedAfter });
+          if (!isWanted && answered && !isRaced && replay.lastCallAfter > awaitedAfter)
+            replay.warn(
+              `The wait ${quoteValue(name)} has taken a signal after the handler had moved on. ${RACE_ADVICE}`,
+            );
           return { name: signal.name, payload: signal.payload };
         },
       }),
@@ -57,17 +65,15 @@ export function createWaitMembers(replay: Replay): WaitMembers {
 }
 
 function wait<T>(replay: Replay, { name, example, toRequest, toValue }: Wait<T>): CallPromise<T> {
-  const { entries, gate, interruption, overOrHalted, order } = replay;
-  let awaitedAfter = Number.POSITIVE_INFINITY;
+  const { entries, gate, interruption, overOrHalted } = replay;
   const outcome = Promise.withResolvers<T>();
-  const promise = replay.expose(outcome.promise, () => {
-    awaitedAfter = order.lastDelivered;
-  });
+  const promise = replay.expose(outcome.promise);
   const run = async (call: Call) => {
     checkName(name, example);
     const recorded = entries.find(name);
     const request = toRequest(recorded && isDiscardedWait(recorded) ? undefined : recorded);
     replay.claim(name);
+    if (request.signals !== undefined) promise.waitName = name;
     const isOpen = (recorded?.state ?? 'pending') === 'pending';
     if (isOpen && !gate.isOpen) await gate.enter(overOrHalted);
     const interest = request.keepOpen === true ? undefined : promise;
@@ -76,22 +82,8 @@ function wait<T>(replay: Replay, { name, example, toRequest, toValue }: Wait<T>)
       ? replay.place(call, recorded)
       : replay.waits.run({ ...request, interest, after: call.after }, overOrHalted.signal));
     if (entry.state !== 'succeeded') return interruption.hold(call, entry);
-    return toValue(entry, { isOvertaken: !promise.isRaced && replay.lastCallAfter > awaitedAfter });
+    return toValue(entry, promise);
   };
   replay.track('wait', run, promise).then(outcome.resolve, outcome.reject);
   return promise;
-}
-
-/** A native race cannot close a wait that is hidden in an `async` function, so that wait may have taken this one's signal. */
-function refuseUnheeded({ unheeded }: Replay, { name, signals = [] }: WaitRequest): void {
-  const earlier = signals.map((signal) => unheeded.get(signal)).find(Boolean);
-  if (earlier !== undefined)
-    throw misuse(
-      'step_invalid',
-      `The wait ${quoteValue(name)} may have missed its signal. ${describeOvertaken(earlier.wait)}`,
-    );
-}
-
-function describeOvertaken(name: string): string {
-  return `The wait ${quoteValue(name)} has taken a signal after the handler had moved on. If it had lost a race, pass the wait itself to context.race(), which closes it. If it is meant to keep listening, as in Promise.all, pass keepOpen: true.`;
 }

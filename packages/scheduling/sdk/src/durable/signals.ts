@@ -209,6 +209,8 @@ export async function readSteps(
   });
   const stored = journal?.record.submittedAt === submittedAt ? journal.entries : [];
   // Only a replay needs the order of outcomes and the typed properties of errors.
-  const entries = stored.filter(isStepEntry).map(({ order: _, after: __, errorProperties: ___, ...entry }) => entry);
+  const entries = stored
+    .filter(isStepEntry)
+    .map(({ order: _, after: __, errorProperties: ___, race: ____, ...entry }) => entry);
   return { entries, signals };
 }

@@ -37,6 +37,8 @@ export interface TaskLog extends Family {
     readonly children: readonly ChildFacts[];
     readonly cuts: NonNullable<Retried['cuts']>;
   };
+  /** The names of the signals for which it has waited, oldest first. */
+  readonly signals?: readonly string[];
   /** The steps of a durable function that have exceeded their timeout in some try. */
   readonly timedOut?: ReadonlySet<string>;
 }
@@ -147,6 +149,7 @@ export class FamilyLog {
       calls,
       family,
       timedOut,
+      signals: listSignals(stored?.entries),
       journal: { entries: stored?.entries ?? [], children: known, cuts },
     };
   }
@@ -177,7 +180,7 @@ export class FamilyLog {
       tasks,
       hasAllDependencies: this.#isDeep,
     }) as TaskLog['calls'];
-    return { ...toLeaf(outline), calls, family, workflow };
+    return { ...toLeaf(outline), calls, family, workflow, signals: listSignals(journal?.entries) };
   }
 
   async #readFacts(
@@ -201,6 +204,10 @@ function toLeaf(stored: FamilyTask): TaskLog {
 /** As a plain task, it is in place once it has begun. */
 function toUnreadable(stored: FamilyTask): TaskLog {
   return { ...toLeaf(stored), kind: 'plain' };
+}
+
+function listSignals(entries: readonly JournalEntry[] = []): readonly string[] {
+  return entries.flatMap(({ signals = [] }) => signals);
 }
 
 function hasTimedOut({ error, failedTries = [] }: JournalEntry): boolean {

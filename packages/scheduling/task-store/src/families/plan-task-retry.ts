@@ -13,7 +13,7 @@ export interface TaskRetryRequest extends RetryRequest {
 }
 
 /** The part of a plan that is stored with the task. Its descendants are planned again when they resume. */
-export interface RetryWrite extends Pick<Retried, 'cuts' | 'flags'> {
+export interface RetryWrite extends Pick<Retried, 'cuts' | 'flags' | 'askedBefore'> {
   readonly fresh?: boolean | undefined;
   /** Pages to add to the task's family record. */
   readonly pages?: readonly RecordPage[] | undefined;
@@ -34,7 +34,7 @@ export async function planTaskRetry(log: TaskLog, request: TaskRetryRequest): Pr
   const corrected = correction && (await planCorrection(log, correction, request));
   const plan = corrected?.plan ?? planRetry(hasNewPayload ? withPayloadCall(log) : log, request);
   if (plan.refused !== undefined) return { plan, write: {} };
-  if (fresh) return { plan, write: { fresh } };
+  if (fresh) return { plan, write: { fresh, askedBefore: listAsked(log) } };
   const keep = request.keep || request.repeatCaught;
   const flags = { ...(keep && { keep }), ...(force && { force }), ...(fromRelease !== undefined && { fromRelease }) };
   const run = log.stored.run + 1;
@@ -52,6 +52,12 @@ export async function planTaskRetry(log: TaskLog, request: TaskRetryRequest): Pr
     pages: log.family?.writer?.toPages([...steps, ...resets]),
   };
   return { plan, write };
+}
+
+/** The signals of the task's waits, and of those in its nested workflows, which are answered through it. */
+function listAsked({ signals = [], calls, kind }: TaskLog): readonly string[] {
+  const nested = calls.flatMap(({ task }) => (kind === 'workflow' && task?.kind === kind ? listAsked(task) : []));
+  return [...nested, ...signals];
 }
 
 function withPayloadCall({ taskId, kind, calls }: TaskLog): Family {

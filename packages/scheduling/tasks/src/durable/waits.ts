@@ -45,6 +45,21 @@ export function isOpenWait({ kind, state, closed }: JournalEntry): boolean {
   return kind === 'signal' && state === 'pending' && closed === undefined;
 }
 
+/**
+ * Names the waits that have lost their race, although no worker has closed them yet.
+ *
+ * @param hasSignal whether a signal for an open wait is pending
+ */
+export function listOutrunWaits(
+  entries: readonly JournalEntry[],
+  hasSignal: (wait: JournalEntry) => boolean,
+): ReadonlySet<string> {
+  const racing = entries.filter(({ race }) => race !== undefined);
+  const winners = new Set(racing.filter((wait) => wait.state === 'succeeded' || (isOpenWait(wait) && hasSignal(wait))));
+  const decided = new Set([...winners].map(({ race }) => race));
+  return new Set(racing.flatMap((wait) => (decided.has(wait.race) && !winners.has(wait) ? wait.name : [])));
+}
+
 /** Whether a manual retry has discarded an earlier request of this wait. */
 export function isRenewedWait({ generation = 0 }: JournalEntry): boolean {
   return generation > 0;

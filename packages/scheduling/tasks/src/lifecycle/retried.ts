@@ -23,6 +23,8 @@ export interface Retried {
   readonly by?: string;
   /** The run that the last `fresh` retry began. Nothing that an earlier run did is reused. */
   readonly freshRun?: number;
+  /** The signals for which the runs before `freshRun` have waited. Links to those requests may still be around. */
+  readonly askedBefore?: readonly string[];
   /** The cuts that a worker may not have applied yet, oldest first, each with the run that its retry began. */
   readonly cuts?: readonly (Cut & { readonly run: number })[];
   /** The flags of the retry that the descendants inherit when they resume. */
@@ -55,6 +57,7 @@ const record = z.object({
     at: z.number(),
     by: z.string().exactOptional(),
     freshRun: z.int().exactOptional(),
+    askedBefore: z.array(z.string()).exactOptional(),
     cuts: z.array(cut).exactOptional(),
     flags: z
       .object({ keep: cut.shape.keep, force: cut.shape.force, fromRelease: z.string().exactOptional() })

@@ -101,6 +101,8 @@ export interface JournalEntry extends CodeStamp {
   readonly signals?: readonly string[];
   /** Marks a signal wait that its handler does not listen to, for example because it has lost a race. Its timeout keeps the mark. */
   readonly closed?: true;
+  /** The same for the signal waits of one `context.race()`. Once one of them has a signal, the others refuse theirs. */
+  readonly race?: string;
   /** The signal that decided a wait. A wait that has succeeded without one has timed out. */
   readonly signal?: ReceivedSignal;
   /** Marks a wait whose signal was an answer, sent to this wait. */

@@ -455,6 +455,7 @@ const step = z.object({
   beganOn: z.string().exactOptional(),
   signals: z.array(z.string()).exactOptional(),
   closed: z.literal(true).exactOptional(),
+  race: z.string().exactOptional(),
   signal: signal.exactOptional(),
   answered: z.literal(true).exactOptional(),
   startedAt: z.number(),

@@ -35,7 +35,7 @@ const READS_BY_COUNT: readonly Patch[] = [
   { find: 'return this.#bytes < WINDOW_BYTES && this.#requests < REQUESTS_MAX;', replace: 'return true;' },
 ];
 
-const SKIP_RECORDED_STEPS = remove("if (kind === 'step') this.#calls.add(name);");
+const SKIP_RECORDED_STEPS: Patch = { find: "if (call.kind !== 'signal' && call.after", replace: "if (call.kind === 'child' && call.after" };
 
 const IGNORE_REPEAT_CAUGHT: Patch = { find: 'repeatCaught === true ? 0 : Math.max', replace: 'false ? 0 : Math.max' };
 
@@ -281,9 +281,9 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'second-answer-accepted': {
     bug: 'a wait accepts a second answer before its worker has recorded the first',
     patches: [
-      { find: 'isOver || answered.has(hashEntryName(entry.name))) return', replace: 'isOver) return' },
+      { find: 'isOver || isTaken(entry.name)) return', replace: 'isOver) return' },
       {
-        find: "entry.state !== 'pending' || answered.has(hashEntryName(entry.name))",
+        find: "entry.state !== 'pending' || isTaken(entry.name)",
         replace: "entry.state !== 'pending'",
       },
       {

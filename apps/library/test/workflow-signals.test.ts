@@ -64,7 +64,7 @@ test.each([
   expect(await run.result()).toBe('current');
   for (const options of [{ from: 'build' }, { fresh: true }]) {
     await reeve.workflows.retry(run.taskId, options);
-    if (options.fresh) await run.sendSignal('go');
+    if (options.fresh) await run.sendSignal('go', null, { id: 'again' });
     await run.sendSignal('approve', 'again', { id: JSON.stringify(options) });
     expect(await run.result()).toBe('again');
   }

@@ -35,7 +35,10 @@ const READS_BY_COUNT: readonly Patch[] = [
   { find: 'return this.#bytes < WINDOW_BYTES && this.#requests < REQUESTS_MAX;', replace: 'return true;' },
 ];
 
-const SKIP_RECORDED_STEPS: Patch = { find: "if (call.kind !== 'signal' && call.after", replace: "if (call.kind === 'child' && call.after" };
+const SKIP_RECORDED_STEPS: Patch = {
+  find: "if (call.kind !== 'signal' && call.after",
+  replace: "if (call.kind === 'child' && call.after",
+};
 
 const IGNORE_REPEAT_CAUGHT: Patch = { find: 'repeatCaught === true ? 0 : Math.max', replace: 'false ? 0 : Math.max' };
 

@@ -159,7 +159,7 @@ def test_a_retry_runs_a_finished_task_again(reeve: Reeve) -> None:
         task.retry(fresh=True, repeat_caught=True)
     retried = task.retry(fresh=True)
     assert (retried["taskId"], retried["kept"]) == (task.id, [])
-    task.send_signal("approve", 3)
+    task.send_signal("approve", 3, id="again")
     assert task.result() == 3
 
 

@@ -1,5 +1,6 @@
 import { copyArgument, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
 import { isWorkflow, SerializedValue } from '@reeve/tasks';
+import { isEncrypted } from '@reeve/tasks/encrypted';
 import { warnIfEmptied } from '../values/emptied-values.ts';
 import { invalid } from './invalid-task.ts';
 import type { HandlerRequest, TaskRequest } from './task-request.ts';
@@ -28,7 +29,8 @@ function takePayload({ handler, payload }: HandlerRequest): unknown {
   if (payload instanceof SerializedValue) return payload;
   warnIfEmptied(payload, { what: 'payload', of: 'handler', name: handler });
   const json = toJson(payload);
-  // A submit reads the definition of a workflow.
+  // A submit reads the key of an encrypted payload, and the definition of a workflow.
+  if (isEncrypted(payload)) return { ...payload };
   const isParsed = json.length < SERIALIZED_CHARACTERS_MIN || isWorkflow({ work: { handler, payload } });
   return isParsed ? JSON.parse(json) : new SerializedValue(json);
 }

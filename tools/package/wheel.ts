@@ -15,6 +15,7 @@ interface Project {
   readonly license: string;
   readonly 'license-files': readonly string[];
   readonly classifiers: readonly string[];
+  readonly 'optional-dependencies': Readonly<Record<string, readonly string[]>>;
 }
 
 interface Manifest {
@@ -38,6 +39,7 @@ const FIELDS = [
   'license',
   'license-files',
   'classifiers',
+  'optional-dependencies',
 ];
 const TAG = 'py3-none-any';
 /** A zip file stores local times, so this gives the same bytes in every time zone. */
@@ -81,6 +83,10 @@ function formatMetadata(project: Project, target: WheelTarget): string {
     ...project['license-files'].map((path) => `License-File: ${path}`),
     ...project.classifiers.map((classifier) => `Classifier: ${classifier}`),
     `Requires-Python: ${project['requires-python']}`,
+    ...Object.entries(project['optional-dependencies']).flatMap(([extra, requirements]) => [
+      `Provides-Extra: ${extra}`,
+      ...requirements.map((requirement) => `Requires-Dist: ${requirement}; extra == '${extra}'`),
+    ]),
     'Description-Content-Type: text/markdown',
   ];
   return `${lines.join('\n')}\n`;

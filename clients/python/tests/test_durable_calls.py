@@ -23,6 +23,7 @@ from reeve_tasks._durable import tries
 from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.tries import Try, Work
+from reeve_tasks._encryption.keyring import Keyring
 from reeve_tasks._worker.attempt import Attempt
 from reeve_tasks._worker.event_loop import HandlerLoop
 from reeve_tasks._worker.outcome import to_stopped
@@ -385,7 +386,7 @@ def test_a_retry_after_that_a_coroutine_has_caught_before_a_drain_defers_nothing
 
 
 def test_a_drain_reports_a_deferred_try_before_it_hands_the_task_back() -> None:
-    attempt = Attempt({"taskId": "task", "fence": 1}, lambda: None)
+    attempt = Attempt({"taskId": "task", "fence": 1}, lambda: None, Keyring(None))
     attempt.post({"type": "start"})
     attempt.answer_calls(None, {"tries": [REQUEST]})
     attempt.stop("draining")

@@ -23,6 +23,7 @@ import pytest
 
 import reeve_tasks
 from reeve_tasks import Context, ReeveError, RetryAfter, Worker, handler
+from reeve_tasks._encryption.keyring import Keyring
 from reeve_tasks._worker import attempt, attempts, command, event_loop, live_log, processes
 
 from . import worker_handlers
@@ -279,11 +280,13 @@ def test_a_thread_that_ignores_its_stop_keeps_the_limits_of_its_task(console: Me
 
 def test_a_parent_whose_wait_is_over_resumes_in_the_next_free_slot() -> None:
     held = attempts.Attempts(slots=1, blocked_max=1, upload=Mock())
-    parent, other = (attempt.Attempt({"taskId": name, "fence": 1}, lambda: None) for name in ("parent", "other"))
+    parent, other = (
+        attempt.Attempt({"taskId": name, "fence": 1}, lambda: None, Keyring(None)) for name in ("parent", "other")
+    )
     control = Mock()
     held.add(parent)
     parent.start(lambda: control)
-    parent.post({"type": "calls", "calls": [{"id": 1}], "blocks": True})
+    parent.post({"type": "calls", "calls": [{"id": 1, "do": "result"}], "blocks": True})
     poll = held.build_poll(is_bare=False, inline_bytes_max=1_000)
     assert poll.free == 1
     held.add(other)

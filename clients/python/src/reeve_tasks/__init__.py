@@ -9,6 +9,7 @@ from ._durable.context import DurableContext, ReceivedSignal, StepOptions, StepS
 from ._durable.ends import Suspended
 from ._durable.tries import Step, UndoStep
 from ._durations import Duration
+from ._encryption.keyring import Encryption
 from ._errors import ReeveError
 from ._failures import DoNotRetry, RetryAfter
 from ._ids import new_task_id
@@ -39,6 +40,7 @@ __all__ = [
     "DurableChild",
     "DurableContext",
     "Duration",
+    "Encryption",
     "Finished",
     "Handler",
     "HandlerOptions",

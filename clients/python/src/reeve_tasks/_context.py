@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 from ._calls.children import AsyncChild, Child, ChildCalls
 from ._calls.wire import to_submit
 from ._definitions import Handler
+from ._encryption.cipher import limit_plaintext
 from ._errors import ReeveError, invalid_argument
 from ._options import TaskOptions
 from ._values.codec import UNKNOWN_TYPE, decode
@@ -77,7 +78,7 @@ class StreamWriter:
 
     def write(self, chunk: object) -> Stored:
         """Appends up to 64 KiB. It waits only while many chunks are not stored yet."""
-        text = serialize_live(chunk, "chunk")
+        text = serialize_live(chunk, "chunk", self._run)
         return Stored(self._run, self._run.write(self._name, text))
 
 
@@ -214,7 +215,7 @@ class Context(TaskContext):
 
     def publish(self, state: object) -> None:
         """Replaces the task's published state with up to 64 KiB. Cheap enough to call often."""
-        self._run.link.publish(serialize_live(state, "state"))
+        self._run.link.publish(serialize_live(state, "state", self._run))
 
     @overload
     def submit(
@@ -265,9 +266,10 @@ class Context(TaskContext):
             return self._children
 
 
-def serialize_live(value: object, what: str) -> bytes:
+def serialize_live(value: object, what: str, run: Run) -> bytes:
     """Returns the JSON text of a chunk or of the published state."""
-    return serialize(value, what=what, code="stream_invalid", bytes_max=CHUNK_BYTES_MAX, annotation=UNKNOWN_TYPE)
+    bytes_max = limit_plaintext(CHUNK_BYTES_MAX) if run.is_encrypted else CHUNK_BYTES_MAX
+    return serialize(value, what=what, code="stream_invalid", bytes_max=bytes_max, annotation=UNKNOWN_TYPE)
 
 
 def _to_datetime(epoch_ms: float) -> datetime:

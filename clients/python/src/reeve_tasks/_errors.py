@@ -25,6 +25,7 @@ class ReeveError(Exception):
         retry_after: float | None = None,
         outcome_unknown: bool = False,
         in_place: list[dict[str, Any]] | None = None,
+        encryption_key_id: str | None = None,
     ) -> None:
         super().__init__(code, message)
         self.code = code
@@ -45,6 +46,8 @@ class ReeveError(Exception):
         """Whether a write may have taken effect. Repeat a submit with `id=error.task_id`."""
         self.in_place = in_place
         """The calls for which a retry was refused, each with `taskId`, `name`, `kind` and `state`."""
+        self.encryption_key_id = encryption_key_id
+        """The key that is missing, or that the task has."""
 
     def __str__(self) -> str:
         return f"{self.message} {self.advice}" if self.advice else self.message

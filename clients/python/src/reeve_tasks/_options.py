@@ -9,6 +9,7 @@ from typing import Any, Literal, TypedDict, cast
 from uuid import UUID
 
 from ._durations import Duration, to_ms
+from ._encryption.keyring import require_key_id
 from ._errors import ReeveError, quote, suggest
 from ._ids import parse_task_id
 from ._json import InvalidValueError, to_json
@@ -83,6 +84,12 @@ class _StartOptions(TypedDict, total=False):
     trace: Literal["link", "child"] | None
 
 
+class KeyOption(TypedDict, total=False):
+    """A handler cannot set it, because a worker applies its defaults only after the payload is stored."""
+
+    encryption_key_id: str | None
+
+
 class ScheduledOptions(_CommonOptions, total=False):
     """The task options that a schedule can set."""
 
@@ -94,7 +101,7 @@ class HandlerOptions(ScheduledOptions, _StartOptions):
     """The task options that a handler can set for all of its tasks."""
 
 
-class SingleRunOptions(_CommonOptions, _StartOptions, total=False):
+class SingleRunOptions(_CommonOptions, _StartOptions, KeyOption, total=False):
     """The task options that leave the type of the result unchanged."""
 
     id: str | UUID | None
@@ -254,6 +261,7 @@ def _convert_retain(value: object, name: str) -> Any:
 _CONVERTERS: dict[str, Callable[[object, str], Any]] = {
     "id": lambda value, _: parse_task_id(value),
     "retry_of": lambda value, _: parse_task_id(value),
+    "encryption_key_id": lambda value, name: require_key_id(value, f"`{name}`", "invalid_task"),
     "run_at": to_time,
     "unique": _convert_unique,
     "debounce": _convert_debounce,

@@ -65,8 +65,11 @@ class _Room:
 class Exchange:
     """Does no I/O, and is not thread-safe."""
 
-    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
-        self._clock = clock
+    def __init__(
+        self, clock: Callable[[], float] = time.monotonic, encrypt: Callable[[Json], Json] = lambda fields: fields
+    ) -> None:
+        """`encrypt` gets each call, write and end once."""
+        self._clock, self._encrypt = clock, encrypt
         self.has_news = False
         """Whether the handler has posted something since the last report."""
         self.is_hung = False
@@ -104,18 +107,18 @@ class Exchange:
             self.is_durable, self._awaited[START_CALL] = True, False
         elif message["type"] == "calls":
             for call in message["calls"]:
-                self._kept[call["id"]] = self._unsent[call["id"]] = _measure(call)
+                self._kept[call["id"]] = self._unsent[call["id"]] = self._measure(call)
             if "blocks" in message:
                 self._awaited[message["calls"][-1]["id"]] = message["blocks"]
         elif message["type"] == "forget":
             self._settle(message["id"])
         elif (state := self._tries.get(message["id"])) is not None and state.end is None:
             # A message without a write is its end, or the answer to its stop.
-            state.writes += map(_measure, message["writes"] or state.log.take())
+            state.writes += map(self._measure, message["writes"] or state.log.take())
             if state.is_pending and state.stop == "timed_out":
                 state.stopped_at = -math.inf  # Blocking code has used up its time.
                 return
-            state.end = _measure(message["end"]) if "end" in message else None
+            state.end = self._measure(message["end"]) if "end" in message else None
             state.has_noticed_stop = state.stop is not None
 
     def stop_overdue(self) -> tuple[list[Json], float]:
@@ -149,9 +152,9 @@ class Exchange:
         self.is_hung = self.has_news = True
         for state in self._tries.values():
             if state.end is None:
-                state.writes += map(_measure, state.log.take())
+                state.writes += map(self._measure, state.log.take())
             if state.end is None and state.stop is not None and not state.is_pending:
-                state.end = _measure(describe_stopped_try(state.stop))
+                state.end = self._measure(describe_stopped_try(state.stop))
 
     def report(self, room: int) -> Json | None:
         """Returns the field `exchange` of a poll, with about `room` bytes of calls and results."""
@@ -186,6 +189,10 @@ class Exchange:
             messages += self._request(request)
         return messages
 
+    def _measure(self, fields: Json) -> _Sized:
+        encrypted = self._encrypt(fields)
+        return encrypted, len(dumps(encrypted))
+
     def _admit(self, waiting: list[int]) -> Iterator[_Sized]:
         """The unsent calls of a plain handler for which the console has room."""
         if not self._unsent:
@@ -216,7 +223,7 @@ class Exchange:
         if state is None:
             state = self._tries[request["id"]] = _Try(request.get("timeoutMs", math.inf) / 1000)
             if "stop" in request:  # It will not begin, or it was abandoned during an earlier call.
-                state.end, self.has_news = _measure(describe_stopped_try(request["stop"])), True
+                state.end, self.has_news = self._measure(describe_stopped_try(request["stop"])), True
             else:
                 messages.append({"type": "run", **request})
         elif "stop" in request and state.stop is None:
@@ -230,10 +237,6 @@ class Exchange:
 def describe_stopped_try(reason: str) -> Json:
     name, code = ("TimeoutError", "timed_out") if reason == "timed_out" else ("AbortError", "aborted")
     return {"error": {"name": name, "code": code, "message": f"The step was stopped: {reason}"}}
-
-
-def _measure(value: Json) -> _Sized:
-    return value, len(dumps(value))
 
 
 def _report_try(id: str, state: _Try, room: _Room) -> Json:

@@ -71,14 +71,14 @@ class _Written:
 class StepStream:
     """A named stream of a durable task. Only the function of a step may write to it."""
 
-    def __init__(self, calls: Calls, name: str) -> None:
-        self._session, self._name = calls.session, str(name)[:STREAM_NAME_LENGTH_MAX]
+    def __init__(self, run: Run, calls: Calls, name: str) -> None:
+        self._run, self._session, self._name = run, calls.session, str(name)[:STREAM_NAME_LENGTH_MAX]
         # A callback may run where the context variables of its step are lost.
         self._opener = current_try.get()
 
     def write(self, chunk: object) -> Awaitable[None]:
         """Appends up to 64 KiB. It never waits, so awaiting it is optional."""
-        text = serialize_live(chunk, "chunk")
+        text = serialize_live(chunk, "chunk", self._run)
         step = current_try.get() or self._opener
         if step is None:
             advice = "Every replay would write it again. Move the write into context.step()."
@@ -365,11 +365,11 @@ class DurableContext(TaskContext):
 
     def stream(self, name: str) -> StepStream:
         """Returns the stream with this name. When a step runs again, the chunks of its earlier tries are void."""
-        return StepStream(self._calls, name)
+        return StepStream(self._run, self._calls, name)
 
     def publish(self, state: object) -> None:
         """Replaces the task's published state with up to 64 KiB."""
-        text = serialize_live(state, "state")
+        text = serialize_live(state, "state", self._run)
         if (step := current_try.get()) is None:
             self._session.publish({"value": json.loads(text)})
         else:

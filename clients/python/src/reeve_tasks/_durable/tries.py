@@ -143,7 +143,8 @@ class Try:
                 arguments.insert(0, None if undo.get("result") is None else work.decode(undo["result"]))
             except InvalidValueError as error:
                 self.misuse = to_unreadable(f"the result of {quote(self.name)} for its undo", error)
-                log.warning("%s", self.misuse["error"]["message"])
+                cause = self.misuse["error"]["message"]
+                log.warning("%s", f"Cannot read {self.misuse['cannotRead']}." if self._run.is_encrypted else cause)
                 raise
             await self._outlast_step(undo["stepKey"])
         arguments = arguments[: _count_arguments(function)]

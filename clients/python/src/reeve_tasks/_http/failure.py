@@ -107,6 +107,7 @@ def _from_problem(status: int, problem: dict[str, Any], retry_after: float | Non
         advice=problem.get("advice"),
         task_id=problem.get("taskId"),
         index=problem.get("index"),
+        encryption_key_id=problem.get("encryptionKeyId"),
         in_place=problem.get("inPlace"),
         retry_after=retry_after,
     )

@@ -8,6 +8,7 @@ import math
 import threading
 from typing import Any
 
+from .._encryption.keyring import Keyring
 from .deadline import Deadline
 from .io import AsyncIo
 from .target import Console, Target
@@ -65,8 +66,8 @@ class _Gates:
 
 
 class LimitedTransport(Transport):
-    def __init__(self, target: Target, timeout: float) -> None:
-        super().__init__(target, AsyncIo(), timeout)
+    def __init__(self, target: Target, timeout: float, keyring: Keyring) -> None:
+        super().__init__(target, AsyncIo(), timeout, keyring)
         self._local = threading.local()
 
     def limit_wait(self, seconds: float) -> float:

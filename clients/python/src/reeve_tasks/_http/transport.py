@@ -9,11 +9,13 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .._encryption.client_keys import ClientKeys
+from .._encryption.keyring import Keyring
 from .._errors import ReeveError
 from .connection import SILENCE_SECONDS, Connection
 from .deadline import Deadline
 from .failure import Failure, read_object, to_network_failure, to_response_failure
-from .io import Io
+from .io import BlockingIo, Io
 from .pool import Pool
 from .target import Console, Target, format_headers
 
@@ -53,8 +55,12 @@ class Request:
 class Transport:
     """Safe across threads and forks."""
 
-    def __init__(self, target: Target, io: Io, timeout: float = TIMEOUT_SECONDS) -> None:
+    def __init__(
+        self, target: Target, io: Io, timeout: float = TIMEOUT_SECONDS, keyring: Keyring | None = None
+    ) -> None:
         self.target, self.io, self.timeout = target, io, timeout
+        self.keys = ClientKeys(keyring or Keyring(None), is_blocking=isinstance(io, BlockingIo))
+        """For the callers, which know what a request and its response contain."""
         self.current = 0
         """The index of the console to try first."""
         self._pool = Pool(target.consoles)

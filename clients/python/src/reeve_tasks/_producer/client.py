@@ -12,6 +12,7 @@ from uuid import UUID
 from .._definitions import Handler, find_result_type, to_handler_name
 from .._durations import Duration, to_seconds
 from .._eager import eager
+from .._encryption.keyring import Encryption, open_keyring
 from .._errors import ReeveError
 from .._http.io import BlockingIo, run_blocking
 from .._http.limited import LimitedTransport
@@ -45,13 +46,15 @@ class Reeve:
         timeout: Duration = TIMEOUT_SECONDS,
         tls: ssl.SSLContext | str | os.PathLike[str] | None = None,
         headers: Mapping[str, str] | None = None,
+        encryption: Encryption | None = None,
     ) -> None:
         """Sends no request. `console` defaults to REEVE_CONSOLE, and may end in `#key=API_KEY`.
 
         `timeout` limits each call, except for waits and streams. `tls` is a context, or the file of a private CA.
+        `encryption` defaults to REEVE_ENCRYPTION_KEY_FILE and REEVE_ENCRYPTION_KEY_ID.
         """
         target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
-        self._transport = Transport(target, BlockingIo(), to_seconds(timeout, "timeout"))
+        self._transport = Transport(target, BlockingIo(), to_seconds(timeout, "timeout"), open_keyring(encryption))
         self._groups = SubmitGroups(self._transport)
         self.schedules: Schedules = Schedules(ScheduleCalls(self._transport))
 
@@ -142,13 +145,15 @@ class AsyncReeve:
         timeout: Duration = TIMEOUT_SECONDS,
         tls: ssl.SSLContext | str | os.PathLike[str] | None = None,
         headers: Mapping[str, str] | None = None,
+        encryption: Encryption | None = None,
     ) -> None:
         """Sends no request. `console` defaults to REEVE_CONSOLE, and may end in `#key=API_KEY`.
 
         `timeout` limits each call, except for waits and streams. `tls` is a context, or the file of a private CA.
+        `encryption` defaults to REEVE_ENCRYPTION_KEY_FILE and REEVE_ENCRYPTION_KEY_ID.
         """
         target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
-        self._transport = LimitedTransport(target, to_seconds(timeout, "timeout"))
+        self._transport = LimitedTransport(target, to_seconds(timeout, "timeout"), open_keyring(encryption))
         self._groups = SubmitGroups(self._transport)
         self.schedules: AsyncSchedules = AsyncSchedules(ScheduleCalls(self._transport))
 

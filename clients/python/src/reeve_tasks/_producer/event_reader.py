@@ -71,7 +71,7 @@ class EventReader:
             await self._tries.fail(self._reconsider(failure))
         started = time.monotonic()
         try:
-            return await self._read_response()
+            return await self._transport.keys.decrypt(await self._read_response())
         except Failure as failure:
             is_silent = self._response is None or self._response.first_at is None
             if is_silent and time.monotonic() - started > SILENCE_SECONDS / 2:

@@ -7,7 +7,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, overload
 from uuid import UUID
 
 from .._definitions import Handler
+from .._encryption.client_keys import ClientKeys
+from .._encryption.keyring import Encryption, open_keyring, require_key_id
 from .._errors import ReeveError
+from .._http.io import run_blocking
 from .._ids import new_task_id, parse_task_id
 from .._options import TaskOptions, without_none
 from .requests import Signal, check_name, encode_signal, to_value
@@ -34,21 +37,44 @@ class OutboxRow(NamedTuple):
 
 @overload
 def outbox_row(
-    handler: Handler[P, Any], payload: P, *, signal: Signal | None = None, **options: Unpack[TaskOptions]
+    handler: Handler[P, Any],
+    payload: P,
+    *,
+    signal: Signal | None = None,
+    encryption: Encryption | None = None,
+    **options: Unpack[TaskOptions],
 ) -> OutboxRow: ...
 @overload
 def outbox_row(
-    handler: Handler[None, Any], *, signal: Signal | None = None, **options: Unpack[TaskOptions]
+    handler: Handler[None, Any],
+    *,
+    signal: Signal | None = None,
+    encryption: Encryption | None = None,
+    **options: Unpack[TaskOptions],
 ) -> OutboxRow: ...
 @overload
 def outbox_row(
-    handler: str, payload: object = None, *, signal: Signal | None = None, **options: Unpack[TaskOptions]
+    handler: str,
+    payload: object = None,
+    *,
+    signal: Signal | None = None,
+    encryption: Encryption | None = None,
+    **options: Unpack[TaskOptions],
 ) -> OutboxRow: ...
 def outbox_row(
-    handler: Handler[Any, Any] | str, payload: object = None, *, signal: Signal | None = None, **options: Any
+    handler: Handler[Any, Any] | str,
+    payload: object = None,
+    *,
+    signal: Signal | None = None,
+    encryption: Encryption | None = None,
+    **options: Any,
 ) -> OutboxRow:
-    """Returns the row that submits a task once its transaction has committed. It takes the arguments of `submit()`."""
+    """Returns the row that submits a task once its transaction has committed. It takes the arguments of `submit()`.
+
+    `encryption` defaults to REEVE_ENCRYPTION_KEY_FILE and REEVE_ENCRYPTION_KEY_ID.
+    """
     task, body = to_submit(handler, payload, options, signal=signal)
+    body = run_blocking(_open_keys(encryption).encrypt_task(body, task["id"]))
     with trace_submit([task]) as trace:
         return OutboxRow(task["id"], _to_request({**body, **trace}, "invalid_task"))
 
@@ -61,14 +87,27 @@ def signal_row(
     id: str | None = None,
     wait: str | None = None,
     by: str | None = None,
+    encryption: Encryption | None = None,
+    encryption_key_id: str | None = None,
 ) -> OutboxRow:
-    """Returns the row that sends a signal once its transaction has committed, also to the task of an earlier row."""
+    """Returns the row that sends a signal once its transaction has committed, also to the task of an earlier row.
+
+    Its payload is encrypted with `encryption_key_id`, or else with the default key.
+    """
+    keys = _open_keys(encryption)
+    if encryption_key_id is not None:
+        require_key_id(encryption_key_id, "`encryption_key_id`")
     signal = {"name": check_name(name, "signal"), "payload": encode_signal(payload)}
+    signal = run_blocking(keys.encrypt_signal(signal, encryption_key_id or keys.keyring.default_id))
     fields = {
         "task": parse_task_id(task_id),
         "signal": signal | to_value(without_none(id=id, wait=wait, by=by), "signal"),
     }
     return OutboxRow(new_task_id(), _to_request(fields, "invalid_argument"))
+
+
+def _open_keys(encryption: Encryption | None) -> ClientKeys:
+    return ClientKeys(open_keyring(encryption), is_blocking=True)
 
 
 def _to_request(fields: dict[str, Any], code: str) -> str:

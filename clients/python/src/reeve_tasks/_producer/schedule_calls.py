@@ -13,12 +13,12 @@ from .._errors import ReeveError, quote
 from .._http.transport import Request, Transport
 from .._ids import new_task_id
 from .._json import dumps
-from .._options import SCHEDULED_OPTIONS, ScheduledOptions, to_camel_case, to_time, without_none
+from .._options import SCHEDULED_OPTIONS, KeyOption, ScheduledOptions, to_camel_case, to_time, without_none
 from .requests import to_value
 from .task_calls import TaskCalls
 
 
-class ScheduleOptions(ScheduledOptions, total=False):
+class ScheduleOptions(ScheduledOptions, KeyOption, total=False):
     """When a schedule runs, and the options of its tasks."""
 
     cron: str | Sequence[str] | None
@@ -37,7 +37,7 @@ class ScheduleOptions(ScheduledOptions, total=False):
 
 
 _ALL_OPTIONS = ScheduleOptions.__optional_keys__
-_TIMING_OPTIONS = _ALL_OPTIONS - SCHEDULED_OPTIONS
+_TIMING_OPTIONS = _ALL_OPTIONS - SCHEDULED_OPTIONS - KeyOption.__optional_keys__
 
 
 class ScheduleCalls:
@@ -56,13 +56,19 @@ class ScheduleCalls:
             for option, value in without_none(**options).items()
             if option in _TIMING_OPTIONS
         }
-        return self._transport.call(Request("PUT", _to_path(name), dumps({**timing, "task": task}), is_write=True))
+        path = _to_path(name)
+
+        async def put() -> dict[str, Any]:
+            body = dumps({**timing, "task": await self._transport.keys.encrypt_task(task, name)})
+            return await self._read(Request("PUT", path, body, is_write=True))
+
+        return put()
 
     async def get(self, name: str) -> dict[str, Any]:
-        return await self._transport.call(Request("GET", _to_path(name)))
+        return await self._read(Request("GET", _to_path(name)))
 
     async def list_all(self) -> list[dict[str, Any]]:
-        return (await self._transport.call(Request("GET", "/schedules")))["schedules"]
+        return (await self._read(Request("GET", "/schedules")))["schedules"]
 
     async def next(self, name: str, count: int) -> list[datetime]:
         path = f"{_to_path(name)}/next?{urllib.parse.urlencode({'count': count})}"
@@ -98,13 +104,16 @@ class ScheduleCalls:
 
     async def change(self, name: str, action: str, **fields: str | None) -> dict[str, Any]:
         body = dumps(without_none(**fields))
-        return await self._transport.call(Request("POST", f"{_to_path(name)}/{action}", body, is_write=True))
+        return await self._read(Request("POST", f"{_to_path(name)}/{action}", body, is_write=True))
 
     async def delete(self, name: str) -> None:
         request = Request(
             "DELETE", _to_path(name), is_write=True, recover=lambda failure: failure.error.code == "schedule_unknown"
         )
         await self._transport.call(request)
+
+    async def _read(self, request: Request) -> dict[str, Any]:
+        return await self._transport.keys.decrypt(await self._transport.call(request), keep=True)
 
 
 def _to_path(name: object) -> str:

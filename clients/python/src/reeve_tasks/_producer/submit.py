@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from .._definitions import Handler, find_result_type, to_task_fields
+from .._encryption.client_keys import ClientKeys
 from .._errors import ReeveError, invalid_argument, quote
 from .._http.transport import Request, Transport
 from .._ids import new_task_id
@@ -42,21 +43,34 @@ async def submit_one(
 ) -> TaskCalls:
     """Sends the result of `to_submit`."""
     result_type = find_result_type(handler, task)
+    keys = groups.transport.keys
+
+    async def send(key_id: str | None) -> dict[str, Any]:
+        text = dumps(await keys.encrypt_task(body, task["id"], key_id))
+        request = Request("PUT", f"/tasks/{task['id']}", text, is_write=True, headers=headers)
+        if headers or len(text) > TASK_BYTES_MAX or not _SENT_ALONE.isdisjoint(body):
+            return await groups.transport.call(request)
+        item = b'{"id":%b,%b' % (dumps(task["id"]), text[1:])
+        return await groups.submit(task.get("queue", "default"), item, request)
+
+    key_id = keys.choose_id(task)
     with trace_submit([task]) as headers:
         try:
-            text = dumps(body)
-            request = Request("PUT", f"/tasks/{task['id']}", text, is_write=True, headers=headers)
-            if headers or len(text) > TASK_BYTES_MAX or not _SENT_ALONE.isdisjoint(body):
-                placed = await groups.transport.call(request)
-            else:
-                item = b'{"id":%b,%b' % (dumps(task["id"]), text[1:])
-                placed = await groups.submit(task.get("queue", "default"), item, request)
+            try:
+                placed = await send(key_id)
+            except ReeveError as error:
+                if not _has_other_key(error, key_id):
+                    raise
+                key_id = error.encryption_key_id
+                placed = await send(key_id)
         except ReeveError as error:
             _rename(error)
             if error.outcome_unknown and error.task_id is None:
                 error.task_id = task["id"]
             raise
-    return TaskCalls(groups.transport, placed["taskId"], result_type, placed)
+    return TaskCalls(
+        groups.transport, placed["taskId"], result_type, {**placed, **without_none(encryptionKeyId=key_id)}
+    )
 
 
 async def submit_many(
@@ -66,16 +80,28 @@ async def submit_many(
     if type(batch_max) is not int or batch_max < 1:
         raise invalid_argument(f"Invalid batch_max {quote(batch_max)}.", "Use a positive integer.")
     tasks = [_with_id(_read_fields(request, index)) for index, request in enumerate(requests)]
-    batches = list(_split([dumps(task) for task in tasks], min(batch_max, BATCH_MAX)))
+    keys = transport.keys
+    batches = list(_split([await _format(keys, task) for task in tasks], min(batch_max, BATCH_MAX)))
     submitted: list[dict[str, Any]] = []
     if not tasks:
         return []
 
+    async def post(first: int, texts: list[bytes], *, dry_run: bool) -> list[dict[str, Any]]:
+        places = {task["id"]: at for at, task in enumerate(tasks[first : first + len(texts)])}
+        while True:
+            body = dumps(without_none(dryRun=dry_run, by=by))[:-1] + b',"tasks":[' + b",".join(texts) + b"]}"
+            try:
+                request = Request("POST", "/tasks/batch", body, is_write=not dry_run, headers=headers)
+                return (await transport.call(request))["tasks"]
+            except ReeveError as error:
+                at = places.pop(error.task_id, None)
+                if at is None or not _has_other_key(error, keys.choose_id(tasks[first + at])):
+                    raise
+                texts[at] = await _format(keys, tasks[first + at], error.encryption_key_id)
+
     async def send(first: int, texts: list[bytes], *, dry_run: bool) -> list[dict[str, Any]]:
-        body = dumps(without_none(dryRun=dry_run, by=by))[:-1] + b',"tasks":[' + b",".join(texts) + b"]}"
         try:
-            request = Request("POST", "/tasks/batch", body, is_write=not dry_run, headers=headers)
-            return (await transport.call(request))["tasks"]
+            return await post(first, texts, dry_run=dry_run)
         except ReeveError as error:
             if error.index is not None:
                 _rename(error)
@@ -93,6 +119,15 @@ async def submit_many(
             submitted += await send(first, texts, dry_run=False)
     pairs = zip(requests, submitted, strict=True)
     return [TaskCalls(transport, placed["taskId"], request.result_type, placed) for request, placed in pairs]
+
+
+async def _format(keys: ClientKeys, task: Mapping[str, Any], key_id: str | None = None) -> bytes:
+    return dumps(await keys.encrypt_task(dict(task), task["id"], key_id))
+
+
+def _has_other_key(error: ReeveError, key_id: str | None) -> bool:
+    """A console without keys compares ciphertext. So after a rotation, a repeated submit needs the task's old key."""
+    return error.code == "task_exists" and key_id is not None and error.encryption_key_id not in (None, key_id)
 
 
 def _read_fields(request: object, index: int) -> Mapping[str, Any]:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import os
 import time
 from collections.abc import Coroutine, Sequence
 from typing import Any
 
 from .._definitions import decode_result
 from .._durations import Duration, to_ms, to_seconds
+from .._encryption.cipher import Cipher
+from .._encryption.keyring import KEY_BYTES
 from .._errors import ReeveError
 from .._http.deadline import Deadline
 from .._http.transport import Request, Transport
@@ -38,13 +41,17 @@ class TaskCalls:
         """`placed` is the response to its submit or lookup, which proves that the task exists."""
         self.task_id, self.joined = task_id, placed is not None and placed.get("joined") is True
         self._transport, self._path, self._result_type = transport, f"/tasks/{task_id}", result_type
+        self._keys = transport.keys
         self._grace = GRACE_SECONDS if placed is None else 0
+        self._key_id: str | None = None if placed is None or self.joined else placed.get("encryptionKeyId")
+        """The key of the task, if this handle has learned it."""
 
     async def describe(self) -> dict[str, Any]:
-        return await self._transport.call(Request("GET", self._path))
+        return await self._keys.decrypt(await self._transport.call(Request("GET", self._path)), keep=True)
 
     async def payload(self) -> Any:
-        form = (await self._transport.call(Request("GET", f"{self._path}/value?of=payload")))["value"]
+        answer = await self._transport.call(Request("GET", f"{self._path}/value?of=payload"))
+        form = (await self._keys.decrypt(answer))["value"]
         try:
             return decode(form)
         except InvalidValueError as error:
@@ -72,7 +79,7 @@ class TaskCalls:
                     advice = 'Use an API key with the "payloads" right.'
                     raise ReeveError("refused", message, reason="not_allowed", task_id=self.task_id, advice=advice)
                 if "status" in report:
-                    return report["status"]
+                    return await self._keys.decrypt(report["status"])
                 deadline.obstacle = None
             deadline.check()
 
@@ -113,14 +120,31 @@ class TaskCalls:
     ) -> Coroutine[Any, Any, bool]:
         fields = to_value({"requestId": new_task_id(), **without_none(id=id, wait=wait, by=by)}, "signal")
         path = f"{self._path}/signals/{check_name(name, 'signal')}"
-        request = Request("POST", path, dumps({"payload": encode_signal(payload), **fields}), is_write=True)
+        signal = {"payload": encode_signal(payload), **fields}
+
+        async def send(body: dict[str, Any]) -> dict[str, Any]:
+            return await self._write(Request("POST", path, dumps(body), is_write=True))
 
         async def send_signal() -> bool:
-            receipt = await self._write(request)
+            try:
+                receipt = await send(await self._guess_encryption(signal))
+            except ReeveError as error:
+                if error.code != "encryption_key_mismatch":
+                    raise
+                self._key_id = error.encryption_key_id
+                receipt = await send(await self._keys.encrypt_signal(signal, self._key_id))
             # A duplicate without the caller's `id` is this call's own earlier try, whose response was lost.
             return id is None or not receipt["duplicate"]
 
         return send_signal()
+
+    async def _guess_encryption(self, signal: dict[str, Any]) -> dict[str, Any]:
+        """The console refuses a wrong key, and names the right one. A client with keys never guesses plaintext."""
+        keyring = self._keys.keyring
+        key_id = self._key_id or keyring.default_id
+        if key_id is not None or not keyring.has_keys:
+            return await self._keys.encrypt_signal(signal, key_id)
+        return {**signal, "payload": Cipher(new_task_id(), os.urandom(KEY_BYTES)).encrypt_value(None)}
 
     def create_token(
         self, *, streams: Sequence[str], signals: Sequence[str], cancel: bool, expires: Duration | None, by: str | None

@@ -8,7 +8,10 @@ import time
 from collections.abc import Callable
 
 from .._calls.exchange import QUIET_MESSAGES, Exchange
+from .._encryption.keyring import Keyring
+from .._errors import ReeveError
 from .._json import dumps
+from .encryption import Inbox, TaskCipher
 from .link import Control, Json, Outcome, StopReason
 from .live_log import LiveLog
 from .outcome import find_deferral, to_stopped
@@ -24,7 +27,7 @@ LOG_LENGTH_MAX, SUCCESS_LOG_LENGTH_MAX = 16 * 1024 + 1, 1024 + 1
 class Attempt:
     """It is a `Link`, whose methods the handler's side calls. The poller calls the others."""
 
-    def __init__(self, task: Json, wake: Callable[[], None]) -> None:
+    def __init__(self, task: Json, wake: Callable[[], None], keyring: Keyring) -> None:
         self.id: str = task["taskId"]
         self.fence: int = task["fence"]
         self.identity = b'"taskId":%b,"fence":%d' % (dumps(self.id), self.fence)
@@ -43,7 +46,10 @@ class Attempt:
         self.resend_at = 0.0
         self.saving: Part | None = None
         """The checkpoint that is being sent."""
-        self.output = LiveLog()
+        self.cipher = cipher = TaskCipher(task, keyring)
+        self.output = LiveLog(None if cipher.key_id is None else cipher.encrypt_log)
+        self._inbox = Inbox(cipher, self._send, self._refuse)
+        self._has_control = threading.Event()
         self._wake = wake
         self._lock = threading.Lock()
         self._control: Control | None = None
@@ -64,7 +70,7 @@ class Attempt:
         self._is_output_due = False
 
     def progress(self, fraction: float, note: str) -> None:
-        self._progress = to_members({"progress": fraction, "note": note})
+        self._progress = to_members({"progress": fraction, "note": self.cipher.encrypt_text(note)})
         if not self._is_progress_due:
             self._is_progress_due = True
             self._wake()
@@ -77,6 +83,7 @@ class Attempt:
             self._wake()
 
     def save(self, state: bytes) -> None:
+        state = self.cipher.encrypt_json(state)
         with self._lock:
             if self._is_open():
                 self._saves += 1
@@ -84,6 +91,7 @@ class Attempt:
         self._wake()
 
     def write(self, stream: str, chunk: bytes) -> None:
+        chunk = self.cipher.encrypt_json(chunk)
         with self._lock:
             if self._is_open():
                 text = b'"serial":%d,"stream":%b,"value":%b' % (self._serial, dumps(stream), chunk)
@@ -92,15 +100,23 @@ class Attempt:
         self._wake()
 
     def publish(self, state: bytes) -> None:
+        state = self.cipher.encrypt_json(state)
         with self._lock:
             if self._is_open():
                 self._published = state
         self._wake()
 
     def post(self, message: Json) -> None:
+        if message["type"] == "calls":
+            try:
+                message = {**message, "calls": [self.cipher.encrypt_child(call) for call in message["calls"]]}
+            except ReeveError as error:
+                self._refuse(message["calls"][-1], error)
+                return
+            self._inbox.expect(message["calls"][-1])
         with self._lock:
             if self._is_open():
-                self._exchange = self._exchange or Exchange()
+                self._exchange = self._exchange or Exchange(encrypt=self.cipher.encrypt_fields)
                 self._exchange.post(message)
         if message["type"] not in QUIET_MESSAGES:
             self._wake()
@@ -112,14 +128,14 @@ class Attempt:
             elif self.stop_reason == "draining" and self._exchange is not None and self._exchange.has_deferred_try:
                 pass  # The console has to receive that try first, and then ends the attempt. Otherwise `give_up` does.
             elif self.stop_reason == "draining" and (deferral := find_deferral(outcome)) is not None:
-                self.end = Part.from_failure(self._with_log(deferral))
+                self.end = self.to_failure_part(self._with_log(deferral))
             # Discard the result of a handler that was told to stop, because it may be partial.
             elif self.stop_reason is not None and (isinstance(outcome, bytes) or self.stop_reason == "draining"):
-                self.end = Part.from_failure(self._describe_stop())
+                self.end = self.to_failure_part(self._describe_stop())
             elif isinstance(outcome, bytes):
-                self.end = Part("result", b'"result":' + outcome)
+                self.end = Part("result", b'"result":' + self.cipher.encrypt_json(outcome))
             else:
-                self.end = Part.from_failure(self._with_log(outcome))
+                self.end = self.to_failure_part(self._with_log(outcome))
         self._wake()
 
     @property
@@ -154,7 +170,8 @@ class Attempt:
 
     def format_success_log(self) -> bytes:
         """Apart from the result, which may be uploaded."""
-        return to_members({"log": self._log[-SUCCESS_LOG_LENGTH_MAX:]}) if self._log else b""
+        tail = self.cipher.encrypt_log(self._log[-SUCCESS_LOG_LENGTH_MAX:], SUCCESS_LOG_LENGTH_MAX)
+        return to_members({"log": tail}) if tail else b""
 
     def start(self, begin: Callable[[], Control]) -> None:
         """Starts the handler, unless the attempt was stopped while its inputs were downloaded."""
@@ -162,6 +179,31 @@ class Attempt:
             self.finish(to_stopped())
         else:
             self._control = begin()
+            self._has_control.set()
+
+    def to_failure_part(self, failure: Json) -> Part:
+        return Part("error", to_members(self.cipher.encrypt_fields(failure)))
+
+    def await_key(self, error: ReeveError) -> None:
+        """Hands the task back. It waits for a worker that has the key, and uses no retry."""
+        log.warning("task %s waits for its encryption key: %s", self.id, error)
+        if self._has_control.is_set():
+            self.abandon({"missingKey": True})
+        else:
+            self.finish({"missingKey": True})
+
+    def _refuse(self, call: Json, error: ReeveError) -> None:
+        """The key of a child or a signal is missing. A replay could not repeat an error, so a durable task waits."""
+        self._has_control.wait()
+        if self._exchange is not None and self._exchange.is_durable:
+            self.await_key(error)
+        else:
+            facts = {"code": error.code, "message": error.message, "advice": error.advice}
+            self._send({"type": "answer", "id": call["id"], "error": facts})
+
+    def _send(self, message: Json) -> None:
+        if self._control is not None:
+            self._control.deliver(message)
 
     def list_unsent(self) -> list[Part]:
         """Returns what the console has yet to acknowledge, in the order in which it must arrive."""
@@ -249,9 +291,8 @@ class Attempt:
 
     def _deliver(self) -> None:
         messages, self._undelivered = self._undelivered, []
-        if self._control is not None:
-            for message in messages:
-                self._control.deliver(message)
+        for message in messages:
+            self._inbox.put(message)
 
     def acknowledge(self, writes: int, checkpoint: Part | None) -> None:
         with self._lock:
@@ -299,7 +340,7 @@ class Attempt:
         with self._lock:
             if self.is_over:
                 return
-            self.failure = None if failure is None else Part.from_failure(failure)
+            self.failure = None if failure is None else self.to_failure_part(failure)
             self.is_over, self.give_up_at, control = True, math.inf, self._control
         if control is not None:
             control.close()

@@ -153,7 +153,7 @@ class Attempts:
             if failure is not None and part is attempt.failure:
                 if part.size <= len(dumps(failure)) + 1000:  # Not even a short error gets through.
                     raise error.error
-                attempt.failure = Part.from_failure(failure)
+                attempt.failure = attempt.to_failure_part(failure)
             elif failure is not None:
                 attempt.abandon(failure)
         for attempt in poll.carried:

@@ -17,7 +17,7 @@ from .django_connections import own_django_connections
 from .link import Json, Outcome
 from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
 from .run import Run
-from .task_log import capture_logging, current_log, log
+from .task_log import capture_logging, current_log, is_log_encrypted, log
 from .tracing import start_span
 
 
@@ -49,6 +49,7 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     if run.stop_reason is not None:
         return to_stopped()
     capture_logging()
+    is_log_encrypted.set(run.is_encrypted)
     token, span = current_log.set(run.log), None
     try:
         span = start_span(run.task)
@@ -74,6 +75,7 @@ async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:
     if run.stop_reason is not None:
         return to_stopped()
     capture_logging()
+    is_log_encrypted.set(run.is_encrypted)
     span = start_span(run.task)
     end = await run_durable(run, handler) or {}
     if span is not None:
@@ -92,5 +94,5 @@ def _log_end(run: Run, end: Json) -> None:
     else:
         how = "raised an error after it was stopped" if run.aborted_calls else "failed"
     number = task["attempt"] - task.get("resumptions", 0)  # As the CLI and the console count.
-    details = error.get("stack", error["message"]).rstrip()
+    details = "the error is encrypted" if run.is_encrypted else error.get("stack", error["message"]).rstrip()
     log.log(level, "attempt %d of task %s (%s) %s: %s", number, task["taskId"], task["handler"], how, details)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+from collections.abc import Callable
 
 UNSENT_BYTES_MAX = 256 * 1024
 """Beyond it, the oldest unsent output is dropped, and the log says so."""
@@ -16,7 +17,10 @@ MARK_BYTES = 40
 class LiveLog:
     """A byte keeps its offset once it was sent, so that a console can skip what it already has. Thread-safe."""
 
-    def __init__(self) -> None:
+    def __init__(self, encrypt: Callable[[str], str] | None = None) -> None:
+        """`encrypt` returns a line for each token. The log is then cut only between lines."""
+        self._encrypt = encrypt or str
+        self._align = _align if encrypt is None else _align_to_line
         self.is_started = False
         """Whether a console may have a part of it."""
         self._lock = threading.RLock()
@@ -31,10 +35,11 @@ class LiveLog:
 
     def add(self, text: str) -> bool:
         """Returns whether the backlog has just become urgent."""
+        text = self._encrypt(text)
         with self._lock:
             before = len(self._unsent)
             self._unsent += text.encode(errors="replace")
-            cut = _align(self._unsent, max(0, len(self._unsent) - UNSENT_BYTES_MAX))
+            cut = self._align(self._unsent, max(0, len(self._unsent) - UNSENT_BYTES_MAX))
             del self._unsent[:cut]
             self._dropped += cut
             return before < URGENT_BYTES <= len(self._unsent)
@@ -44,17 +49,17 @@ class LiveLog:
         with self._lock:
             self.is_started = True
             start = self._acknowledged - self._sent_from
-            count = _align(self._unsent, max(0, room - (len(self._sent) - start)))
+            count = self._align(self._unsent, max(0, room - (len(self._sent) - start)))
             if count > 0:
-                mark = f"\n… {self._dropped} bytes dropped\n".encode() if self._dropped else b""
+                mark = self._encrypt(f"\n… {self._dropped} bytes dropped\n").encode() if self._dropped else b""
                 self._sent, self._dropped = self._sent + mark + self._unsent[:count], 0
                 del self._unsent[:count]
-            return self._acknowledged, self._sent[start : _align(self._sent, start + room + MARK_BYTES)]
+            return self._acknowledged, self._sent[start : self._align(self._sent, start + room + MARK_BYTES)]
 
     def acknowledge(self, offset: int) -> None:
         with self._lock:
             self._acknowledged = offset
-            cut = _align(self._sent, max(0, offset - self._sent_from - KEPT_BYTES))
+            cut = self._align(self._sent, max(0, offset - self._sent_from - KEPT_BYTES))
             self._sent, self._sent_from = self._sent[cut:], self._sent_from + cut
 
     def rewind(self) -> None:
@@ -67,3 +72,7 @@ def _align(text: bytes | bytearray, at: int) -> int:
     while at < len(text) and text[at] & 0xC0 == 0x80:
         at += 1
     return min(at, len(text))
+
+
+def _align_to_line(text: bytes | bytearray, at: int) -> int:
+    return at and (text.find(b"\n", at - 1) + 1 or len(text))

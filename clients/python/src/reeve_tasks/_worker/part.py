@@ -39,10 +39,6 @@ class Part:
         self.is_uploading = self.is_uploaded = False
         self._blame, self._blamed_at = 0, -1
 
-    @classmethod
-    def from_failure(cls, fields: Json) -> Part:
-        return cls("error", to_members(fields))
-
     @property
     def is_end(self) -> bool:
         return self.kind == "result" or self.kind == "error"

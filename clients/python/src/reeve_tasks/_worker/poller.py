@@ -10,6 +10,7 @@ import time
 from collections import deque
 from concurrent.futures import Future
 
+from .._encryption.keyring import Keyring
 from .._errors import ReeveError
 from .._json import dumps
 from .attempt import STOP_SECONDS, Attempt
@@ -36,9 +37,11 @@ _random = random.SystemRandom()
 
 
 class Poller:
-    def __init__(self, *, consoles: Consoles, executor: Executor, registration: Json, shutdown: Shutdown) -> None:
+    def __init__(
+        self, *, consoles: Consoles, executor: Executor, registration: Json, shutdown: Shutdown, keyring: Keyring
+    ) -> None:
         self._consoles, self._executor, self._registration, self._shutdown = consoles, executor, registration, shutdown
-        self._news = shutdown.news
+        self._news, self._keyring = shutdown.news, keyring
         self._threads = Threads("reeve-request")
         self._transfers = Transfers(consoles, self._news.announce)
         self._attempts = Attempts(slots=registration["slots"], blocked_max=executor.blocked_max, upload=self._upload)
@@ -194,24 +197,34 @@ class Poller:
 
     def _accept(self, task: Json) -> Attempt:
         task["workerId"] = self._lease.worker_id
-        attempt = Attempt(task, self._news.announce)
+        attempt = Attempt(task, self._news.announce, self._keyring)
         self._attempts.add(attempt)
         if self._leave_at < math.inf:
             # The task comes from a poll whose response was lost. Its handler has not run, so even an at-most-once task
             # can be returned.
             attempt.finish({"returned": True})
-        elif has_downloads(task):
+        elif has_downloads(task) or attempt.cipher.needs_lookup:
             self._threads.start(functools.partial(self._download, self._lease, attempt, task))
         else:
             self._start(attempt, task)
         return attempt
 
     def _start(self, attempt: Attempt, task: Json) -> None:
-        attempt.start(lambda: self._executor.start(task, attempt))
+        try:
+            attempt.cipher.load()
+            attempt.cipher.decrypt_inputs(task)
+        except ReeveError as error:  # Also a wrong key under the right id, which is a mistake of this worker.
+            attempt.await_key(error)
+        else:
+            attempt.start(lambda: self._executor.start(task, attempt))
 
     def _download(self, lease: Lease, attempt: Attempt, task: Json) -> None:
         try:
+            attempt.cipher.load()
             self._transfers.download(lease, attempt, task)
+        except ReeveError as error:
+            attempt.await_key(error)
+            return
         except BaseException:
             attempt.finish(to_stopped())
             raise

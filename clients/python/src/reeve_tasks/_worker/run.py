@@ -27,6 +27,7 @@ class Run:
         self.task = task
         """The task as the poll has delivered it, with its inputs downloaded and with `workerId`."""
         self.link = link
+        self.is_encrypted = "encryptionKeyId" in task
         self.stop_reason: StopReason | None = None
         self.is_closed = False
         self.aborted_calls: set[int] = set()

@@ -11,6 +11,7 @@ log = logging.getLogger("reeve")
 
 current_log = contextvars.ContextVar[Callable[[str], None] | None]("reeve_task_log", default=None)
 """Takes a line. Asyncio tasks and `asyncio.to_thread` inherit it."""
+is_log_encrypted = contextvars.ContextVar[bool]("reeve_task_log_is_encrypted", default=False)
 
 
 class _TaskLogHandler(logging.Handler):
@@ -48,5 +49,7 @@ def configure_logging(level: int | None = None) -> None:
         logging.basicConfig(
             level=logging.INFO if is_untouched else None, format="%(asctime)s %(levelname)s %(name)s: %(message)s"
         )
+        # The records of an encrypted task go to its own log only.
+        logging.root.handlers[0].addFilter(lambda record: record.name == log.name or not is_log_encrypted.get())
     if level is not None:
         logging.root.setLevel(level)

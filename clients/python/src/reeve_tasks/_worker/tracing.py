@@ -14,7 +14,7 @@ class AttemptSpan:
     """The current span from its creation to `end`."""
 
     def __init__(self, api: Any, task: Json) -> None:
-        self._api = api
+        self._api, self._is_encrypted = api, "encryptionKeyId" in task
         self._contexts: Any = importlib.import_module("opentelemetry.context")
         propagation: Any = importlib.import_module("opentelemetry.trace.propagation.tracecontext")
         carrier: Json = task.get("trace", {})
@@ -44,7 +44,8 @@ class AttemptSpan:
     def end(self, outcome: Outcome) -> None:
         if isinstance(outcome, dict) and "error" in outcome and outcome.get("again") != "later":
             self._span.set_attribute("error.type", outcome["error"].get("code", "handler_failed"))
-            self._span.set_status(self._api.Status(self._api.StatusCode.ERROR, outcome["error"]["message"]))
+            description = None if self._is_encrypted else outcome["error"]["message"]
+            self._span.set_status(self._api.Status(self._api.StatusCode.ERROR, description))
         self._span.end()
         self._contexts.detach(self._token)
 

@@ -16,6 +16,7 @@ from typing import Any
 
 from .._definitions import Handler
 from .._durations import Duration, to_ms, to_seconds
+from .._encryption.keyring import Encryption, open_keyring
 from .._errors import quote
 from .._http.target import parse_target
 from .._options import without_none
@@ -39,6 +40,7 @@ class Worker:
     in each of `processes` child processes, which can be killed. `queues` defaults to `default` and the queues of the
     handlers. `console` defaults to REEVE_CONSOLE, and `release` to REEVE_RELEASE. `drain_timeout` is how long a
     shutdown waits for running tasks. Without a poll for `lease`, 4 to 40 seconds, the tasks are reassigned.
+    `encryption` defaults to REEVE_ENCRYPTION_KEY_FILE and REEVE_ENCRYPTION_KEY_ID.
     """
 
     def __init__(
@@ -49,6 +51,7 @@ class Worker:
         api_key: str | None = None,
         tls: ssl.SSLContext | str | os.PathLike[str] | None = None,
         headers: Mapping[str, str] | None = None,
+        encryption: Encryption | None = None,
         concurrency: int | None = None,
         processes: int | None = None,
         queues: str | Sequence[str] | None = None,
@@ -68,6 +71,7 @@ class Worker:
         # Import the handlers first, because a module may set environment variables that the options below read.
         catalog = Catalog([handlers] if isinstance(handlers, str | Handler | types.ModuleType) else handlers)
         self._target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
+        self._keyring = keyring = open_keyring(encryption)
         self._handlers = catalog.handlers
         self._sources = None if processes is None else catalog.locate()
         self._registration = without_none(
@@ -80,6 +84,7 @@ class Worker:
             name=name,
             fleet=fleet,
             labels=_add_release(labels or {}, release) or None,
+            encryption=("required" if keyring.default_id else "optional") if keyring.has_keys else None,
             resources=dict(resources or {}) or None,
         )
         self._shutdown = Shutdown()
@@ -154,7 +159,13 @@ class Worker:
         with contextlib.ExitStack() as stack:
             consoles = stack.enter_context(contextlib.closing(Consoles(self._target)))
             executor = self._open_executor(stack, loop)
-            Poller(consoles=consoles, executor=executor, registration=registration, shutdown=self._shutdown).run()
+            Poller(
+                consoles=consoles,
+                executor=executor,
+                registration=registration,
+                shutdown=self._shutdown,
+                keyring=self._keyring,
+            ).run()
 
     def _open_executor(self, stack: contextlib.ExitStack, loop: asyncio.AbstractEventLoop | None) -> Executor:
         if self._sources is None:

@@ -36,7 +36,7 @@ const ASSERT_FILE = 'packages/foundation/base/src/assert.ts';
 const VIRTUAL_TIME_FILE = 'apps/library/src/testing/virtual-time.ts';
 
 const PURE_PACKAGES = new Set(
-  ['base', 'wire', 'tree', 'zab', 'replica', 'tasks', 'tasks/journal', 'run-log', 'scheduler'].map(
+  ['base', 'base/values', 'wire', 'tree', 'zab', 'replica', 'tasks', 'tasks/journal', 'run-log', 'scheduler'].map(
     (name) => `@reeve/${name}`,
   ),
 );

@@ -236,14 +236,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['work-skipped'],
     plan: 'compensation.plan',
   },
-  'payload-parsed-again': {
-    bug: 'each replay gets another generated default in its payload',
-    patches: [
-      remove('if (recorded !== undefined) return restore(decodeRecipe(recorded.value as RecordedPayload), request);'),
-    ],
-    rules: ['payload-changed'],
-    plan: 'step-records.plan',
-  },
   'journal-not-loaded': {
     bug: 'a resumed handler runs its recorded steps again',
     // Waits stay recorded, or no task with a long one would ever finish.

@@ -62,7 +62,7 @@ export async function withReeve<T>(
   work: (reeve: Reeve) => Promise<T>,
   { connectTimeoutMs, ...wait }: ConnectWait = {},
 ): Promise<T> {
-  const { connect, withoutAudit } = await import('@reeve/sdk/reeve');
+  const { connect, withoutAudit, withStoredForms } = await import('@reeve/sdk/reeve');
   const { connect: servers, place, auth, tls } = settings;
   const options = { connect: servers, ...place, auth, connectTimeoutMs, ...clientTls(tls) };
   const reeve = await interruptible(
@@ -70,7 +70,7 @@ export async function withReeve<T>(
     stop,
   );
   try {
-    return await work(withoutAudit(reeve));
+    return await work(withStoredForms(withoutAudit(reeve)));
   } finally {
     await reeve.close();
   }

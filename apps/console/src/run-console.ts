@@ -8,7 +8,7 @@ import { type ConnectOptions, connect } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { keepEncrypted } from '@reeve/sdk/encryption';
 import { getSession } from '@reeve/sdk/following';
-import { withoutAudit } from '@reeve/sdk/reeve';
+import { withoutAudit, withStoredForms } from '@reeve/sdk/reeve';
 import { type OpenTasks, surveyRows } from '@reeve/task-index';
 import { BlobClient } from '@reeve/task-store';
 import type { Registry } from 'prom-client';
@@ -101,7 +101,9 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const { secret, notifyTo = [], tasksMax, logger, gateway, readCertificates } = options;
   const { connect: servers, root, namespace = 'default', auth, tls, connectTimeoutMs } = options;
   const connection = { connect: servers, root, namespace: options.namespace, auth, tls, connectTimeoutMs };
-  const reeve = keepEncrypted(withoutAudit(await connect({ ...connection, encryption: options.encryption, logger })));
+  const reeve = withStoredForms(
+    keepEncrypted(withoutAudit(await connect({ ...connection, encryption: options.encryption, logger }))),
+  );
   // `live` is created below, because it needs the watcher.
   const tasks = followTasks(reeve, { tasksMax, logger, publish: (change) => live.publish(change) });
   const { index, watcher } = tasks;

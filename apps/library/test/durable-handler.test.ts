@@ -31,16 +31,16 @@ const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
 const fail = (error: Error) => () => Promise.reject(error);
 
 describe('step()', () => {
-  test('runs once across replays, and returns its result as JSON on the first run too', async () => {
+  test('runs once across replays, and returns its result from its stored form on the first run too', async () => {
     const quote = jest.fn(() => ({ at: new Date(0), missing: undefined }));
-    const seen: string[] = [];
+    const seen: Date[] = [];
     const ended = await run(async ({ step, sleep }) => {
       seen.push((await step('quote', quote)).at);
       await sleep('first', '1d');
       await sleep('second', '2d');
     });
     expect(quote).toHaveBeenCalledTimes(1);
-    expect(seen).toEqual(Array(3).fill('1970-01-01T00:00:00.000Z'));
+    expect(seen).toEqual(Array(3).fill(new Date(0)));
     expect(ended).toMatchObject({ outcome: 'succeeded', elapsedMs: 3 * DAY });
   });
 
@@ -473,10 +473,9 @@ describe('misuse fails the task at once and names the step', () => {
     ['a nested step', 'step_nested', ({ step }) => step('outer', () => nextTurn().then(() => step('x', () => 1)))],
     ['a wait in a step', 'step_nested', ({ step, sleep }) => step('x', () => sleep('inner', 1))],
     ['a submit in a step', 'step_nested', ({ step, submit }) => step('x', () => submit('c', 1, { childKey: 'c' }))],
-    ['a bigint', 'step_result_invalid', returning({ amount: 1n })],
-    ['a Map', 'step_result_invalid', returning([new Map()])],
+    ['a symbol', 'step_result_invalid', returning({ amount: Symbol() })],
+    ['a URL', 'step_result_invalid', returning([new URL('http://a')])],
     ['a function', 'step_result_invalid', returning(() => {})],
-    ['NaN', 'step_result_invalid', returning(Number.NaN)],
     ['a promise in a list', 'step_result_invalid', returning([Promise.resolve()])],
     ['a cycle', 'step_result_invalid', returning(circular)],
     ['a large result', 'step_limit', returning('é'.repeat(2 ** 24))],

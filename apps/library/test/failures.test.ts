@@ -180,8 +180,10 @@ describe('a failed call with an undo', () => {
 
   test('gives its undo a result that cannot be stored', async () => {
     const undone: unknown[] = [];
-    const { error } = await run(({ step }) => step('charge', () => 1n, { undo: (result) => undone.push(result) }));
-    expect([error?.code, undone]).toEqual(['step_result_invalid', [1n]]);
+    const { error } = await run(({ step }) =>
+      step('charge', () => Symbol.iterator, { undo: (result) => undone.push(result) }),
+    );
+    expect([error?.code, undone]).toEqual(['step_result_invalid', [Symbol.iterator]]);
   });
 });
 

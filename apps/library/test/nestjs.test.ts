@@ -3,6 +3,7 @@ import { type DynamicModule, Inject, type Provider, Scope, type Type } from '@ne
 import { NestFactory } from '@nestjs/core';
 import { deferred } from '@reeve/base';
 import { atTestEnd, eventually } from '@reeve/testkit';
+import { z } from 'zod';
 import {
   type DurableHandlerContext,
   connect as openClient,
@@ -221,7 +222,7 @@ const method = <Method>(value: Method): TypedPropertyDescriptor<Method> => ({ va
 
 test('declareHandler() gives a submit the queue, the schema and the types of its method', async () => {
   const stamp = declareHandler<{ ms: number }, { at: Date }>({ name: 'stamp', defaults: { queue: 'declared' } });
-  const measure = declareHandler({ name: 'measure', payload: LENGTH, result: LENGTH, durable: true });
+  const measure = declareHandler({ name: 'measure', payload: LENGTH, result: z.string(), durable: true });
   class Declared {
     at = async ({ ms }: { ms: number }, _: RunContext) => ({ at: new Date(ms) });
     twice = (length: number, { step }: DurableHandlerContext) => step('repeat', () => 'ab'.repeat(length));
@@ -229,17 +230,17 @@ test('declareHandler() gives a submit the queue, the schema and the types of its
   Process(stamp)(Declared.prototype, 'at', method(new Declared().at));
   Process(measure)(Declared.prototype, 'twice', method(new Declared().twice));
   const reeve = (await start([Declared])).get(Reeve);
-  const stamped: { at: string } = await (await reeve.submit(stamp, { ms: 0 })).result();
-  const measured: number = await (await reeve.submit(measure, 'abc')).result();
-  expect([stamped, measured]).toEqual([{ at: '1970-01-01T00:00:00.000Z' }, 6]);
+  const stamped: { at: Date } = await (await reeve.submit(stamp, { ms: 0 })).result();
+  const measured: string = await (await reeve.submit(measure, 'abc')).result();
+  expect([stamped, measured]).toEqual([{ at: new Date(0) }, 'ababab']);
   // @ts-expect-error The payload is the input of the schema.
   await expect(reeve.submit(measure, 3)).rejects.toMatchObject({ code: 'invalid_task' });
 
   const _checkedByTheCompiler = async () => {
     // @ts-expect-error The payload lacks `ms`.
     await reeve.submit(stamp, {});
-    // @ts-expect-error The result has passed through JSON.
-    const _: { at: Date } = await (await reeve.submit(stamp, { ms: 0 })).result();
+    // @ts-expect-error The result has a Date.
+    const _: { at: string } = await (await reeve.submit(stamp, { ms: 0 })).result();
     const wrongPayload = method((_: { ms: string }) => ({ at: new Date() }));
     // @ts-expect-error The method takes another payload.
     Process(stamp)({}, 'at', wrongPayload);

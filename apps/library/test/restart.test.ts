@@ -58,7 +58,7 @@ describe('context.restart() in runHandler()', () => {
 
   test.each<[string, string, (context: DurableHandlerContext) => unknown]>([
     ['a payload that the schema refuses', 'payload_invalid', ({ restart }) => restart('one')],
-    ['a payload that is not JSON', 'payload_invalid', ({ restart }) => restart(1n)],
+    ['a payload that cannot be stored', 'payload_invalid', ({ restart }) => restart(Symbol())],
     ['a call whose value is not returned', 'restart_refused', ({ restart }) => void restart(1)],
     ['a call inside a step', 'step_nested', ({ step, restart }) => step('inner', () => restart(1))],
   ])('fails the run for %s', async (_, code, misuse) => {

@@ -11,14 +11,9 @@ const fail = (message: string) => {
 
 describe('runHandler() reports', () => {
   test.each<[string, (payload: never, context: RunContext) => unknown, RunHandlerOptions, object]>([
-    [
-      'the result after a round trip through JSON',
-      () => ({ at: new Date(0) }),
-      {},
-      { result: { at: '1970-01-01T00:00:00.000Z' } },
-    ],
+    ['the result with its types', () => ({ at: new Date(0) }), {}, { result: { at: new Date(0) } }],
     ['its failure', () => fail('no'), {}, { outcome: 'failed', error: { message: 'no' }, thrown: new TypeError('no') }],
-    ['a result that is not JSON-serializable', () => 1n, {}, { outcome: 'failed', error: { code: 'result_invalid' } }],
+    ['a result that cannot be stored', () => Symbol(), {}, { outcome: 'failed', error: { code: 'result_invalid' } }],
     ['its time-out', untilAborted, { timeoutMs: 5 }, { outcome: 'failed', error: { code: 'timed_out' } }],
     ['the same where it heeds no signal', never, { timeoutMs: 5, graceMs: 5 }, { error: { code: 'timed_out' } }],
     [
@@ -102,5 +97,5 @@ test('runHandler() does not retry after DoNotRetry', async () => {
 });
 
 test('runHandler() rejects a payload that cannot be submitted', async () => {
-  await expect(runHandler(() => 1, { big: 1n })).rejects.toMatchObject({ code: 'invalid_task' });
+  await expect(runHandler(() => 1, { id: Symbol() })).rejects.toMatchObject({ code: 'invalid_task' });
 });

@@ -77,7 +77,7 @@ describe('the undo of a step', () => {
     ['an error outside steps', () => Promise.reject(new Error('no')), { retries: 1 }, 'handler_failed'],
     ['a timeout outside steps', ({ signal }) => hang({ signal }), { timeoutMs: 100 }, 'timed_out'],
     ['misuse', ({ step }) => step('reserve', () => 1), {}, 'step_duplicate'],
-    ['a result that is not JSON', async () => 1n, {}, 'result_invalid'],
+    ['a result that cannot be stored', async () => Symbol(), {}, 'result_invalid'],
     ['a cancellation', ({ sleep }) => sleep('wait', '1d'), { cancelAfter: '1h' }, 'cancelled'],
     ['a limit', ({ sleep }) => sleep('wait', '800d'), {}, 'step_limit'],
   ])('runs once after %s', async (_, end, options, code) => {

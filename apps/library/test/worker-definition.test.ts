@@ -115,7 +115,7 @@ describe('onError', () => {
     ['DoNotRetry', fail(new DoNotRetry('no')), ['handler_failed false']],
     ['an invalid payload', handler({ payload: rejectAll, run: noop }), ['payload_invalid false']],
     ['an invalid result', handler({ result: rejectAll, run: noop }), ['result_invalid true', 'result_invalid false']],
-    ['an unserializable result', () => 1n, ['result_invalid false']],
+    ['an unserializable result', () => Symbol(), ['result_invalid false']],
     ['a timeout', untilAborted, ['timed_out true', 'timed_out false']],
     ['a success', noop, []],
   ])('predicts the retries of %s', async (_, subject, expected) => {

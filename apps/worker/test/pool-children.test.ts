@@ -66,7 +66,7 @@ describe.each(['own', 'shared'] as const)('child tasks of a handler in %s proces
 
   test('are validated before they are sent', async () => {
     expect(await harness.result(harness.handle('odd'))).toEqual([
-      expect.stringMatching(/^invalid_task: .*BigInt/),
+      expect.stringMatching(/^invalid_task: .*symbol/),
       expect.stringMatching(/^invalid_task: .*function/),
       expect.stringMatching(/^invalid_task: .*33554434.*33554432/),
       expect.stringMatching(/^aborted: /),

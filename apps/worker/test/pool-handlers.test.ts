@@ -19,8 +19,8 @@ describe('the return value of a handler', () => {
   });
 
   test.each([
-    ['bigint', /not JSON-serializable: Do not know how to serialize a BigInt/],
-    ['circle', /not JSON-serializable: Converting circular structure/],
+    ['instance', /result is an instance of URL/],
+    ['circle', /result.self is a circular reference/],
     ['large', /2002 bytes as JSON; the limit is 1000/],
     ['umlauts', /1202 bytes as JSON; the limit is 1000/],
     ['deep', /more than 1000 levels deep/],

@@ -219,7 +219,7 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
   const idle = () => reeve.submit('idle');
   test.each<[code: string, subject: string, () => Promise<unknown>]>([
     ['invalid_task', 'a payload that its schema rejects', () => reeve.submit(add, { a: 1 } as never)],
-    ['invalid_task', 'a payload that is not JSON', () => reeve.submit('echo', 1n)],
+    ['invalid_task', 'a payload that cannot be stored', () => reeve.submit('echo', Symbol())],
     ['invalid_task', 'a function as the payload', () => reeve.submit('echo', () => {})],
     ['invalid_task', 'an option out of range', () => reeve.submit('echo', 1, { retries: -1 })],
     ['invalid_task', 'an option of the wrong type', () => reeve.submit('echo', 1, { priority: 'high' as never })],

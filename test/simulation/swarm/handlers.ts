@@ -21,7 +21,6 @@ export class GeneratedHandlers {
   readonly #code: UserCode;
   readonly #readers: StreamReaders;
   readonly #signals: SignalSender;
-  #stamps = 0;
 
   constructor(cluster: NodeFinder, recorder: Recorder) {
     this.#recorder = recorder;
@@ -34,7 +33,7 @@ export class GeneratedHandlers {
   bind(process: SimProcess, { fallback, pinned: pins }: Setup) {
     const pinned = pins === 1;
     const run = (job: Job, context: object) => this.#run(process, job, context as Context);
-    const validate = (job: unknown) => ({ value: { ...(job as Job), stamp: ++this.#stamps } });
+    const validate = (job: unknown) => ({ value: { ...(job as Job), stamp: 1 } });
     const payload = { '~standard': { version: 1, vendor: 'swarm', validate } } as const;
     const durable = durableHandler({ run, payload, pinned });
     const plainNames = { 'free-plain': run, 'metered-plain': handler({ run, payload }) };

@@ -15,7 +15,7 @@ export interface Job {
   readonly isAttached?: boolean;
   /** Whether its parent has submitted it with an `undo`. */
   readonly hasUndo?: boolean;
-  /** A default that the schema of a durable handler generates. */
+  /** A default that the schema of a durable handler adds. */
   readonly stamp?: number;
 }
 

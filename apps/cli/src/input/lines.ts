@@ -1,6 +1,6 @@
 import { messageOf } from '@reeve/base';
 import type { TaskRequest } from '@reeve/sdk';
-import { checkTask } from '@reeve/sdk/requests';
+import { checkStoredTask } from '@reeve/sdk/requests';
 import { CliError } from '../cli-error.ts';
 import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { invalidTaskFile, type LineLocation, parseBulkLine } from './bulk-line.ts';
@@ -41,7 +41,7 @@ export async function countTasks(input: RepeatableInput, warn: (warning: string)
 
 function validateLine(text: string, place: LineLocation): string | undefined {
   try {
-    checkTask(parseBulkLine(text, place));
+    checkStoredTask(parseBulkLine(text, place));
     return undefined;
   } catch (error) {
     return error instanceof CliError ? error.message : `${place.source}: line ${place.line}: ${messageOf(error)}`;

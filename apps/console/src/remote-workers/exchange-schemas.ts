@@ -81,7 +81,6 @@ const call = z
     }),
     z.strictObject({ id, do: z.enum(['all', 'race']), items: z.array(z.union([z.int(), child])) }),
     z.strictObject({ id, do: z.literal('write'), write }),
-    z.strictObject({ id, do: z.literal('payload'), changes: z.unknown().optional() }),
     z.strictObject({
       id,
       do: z.literal('end'),

@@ -1,3 +1,4 @@
+import { STORED_FORMS } from '@reeve/base/values';
 import { checkStreamName, encodeStreamValue } from '@reeve/execution/remote';
 import type { StreamFailure, StreamWrite } from '@reeve/tasks';
 import { RefusedValue } from './poll-body.ts';
@@ -12,8 +13,8 @@ export function parseReportedWrites({ fence, writes = [] }: ReportedRunning): St
       return { code: 'stream_invalid', message: value.describe(stream === undefined ? 'state' : 'chunk') };
     const json =
       stream === undefined
-        ? encodeStreamValue(value, 'state')
-        : (checkStreamName(stream) ?? encodeStreamValue(value, 'chunk'));
+        ? encodeStreamValue(value, 'state', STORED_FORMS)
+        : (checkStreamName(stream) ?? encodeStreamValue(value, 'chunk', STORED_FORMS));
     if (typeof json !== 'string') return json;
     parsed.push(stream === undefined ? { kind: 'publish', json, serial } : { kind: 'chunk', stream, json, serial });
   }

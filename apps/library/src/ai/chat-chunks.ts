@@ -54,8 +54,9 @@ export async function storeToolStart(
 export async function writeChunk(context: AiContext, stream: string | undefined, chunk: ChatChunk): Promise<void> {
   if (stream === undefined) return;
   const writer = context.stream(stream);
-  const json = JSON.stringify(chunk);
-  if (json.length <= PIECE_LENGTH_MAX) return writer.write(chunk);
+  // The AI SDK's chunks are plain JSON, also if a tool's output is not.
+  const json = JSON.stringify(chunk, (_, field) => (typeof field === 'bigint' ? String(field) : field));
+  if (json.length <= PIECE_LENGTH_MAX) return writer.write(JSON.parse(json));
   for (let start = 0; start < json.length; start += PIECE_LENGTH_MAX) {
     const end = start + PIECE_LENGTH_MAX;
     await writer.write({ type: 'piece', json: json.slice(start, end), isLast: end >= json.length } satisfies Piece);

@@ -2,6 +2,7 @@ import { CodedError } from '@reeve/base';
 import { type SignalWaitOptions, type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
 import { type AiContext, combineSignals, failAsChanged, NAME_LENGTH_MAX, type ToolLabel } from './ai-context.ts';
 import { type ChatChunk, storeToolStart, writeChunk } from './chat-chunks.ts';
+import { toJson } from './model-parts.ts';
 
 /** The options of one tool in `durableTools()`: those of a step, without retries by default. */
 export interface DurableToolOptions extends StepOptions {
@@ -127,7 +128,7 @@ export class ToolCall {
     const { requested, wrapper } = this.#options;
     const plan = await this.#openPlan(async () => {
       await this.#write(this.#toChunk(answer));
-      return { result: answer };
+      return { result: toJson(answer) };
     });
     if (plan.result !== undefined) return plan.result;
     const outcome = await this.#follow(plan, undefined);

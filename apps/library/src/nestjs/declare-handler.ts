@@ -1,5 +1,5 @@
 import {
-  type AsJson,
+  type AsStored,
   DoNotRetry,
   durableHandler,
   type HandlerDefaults,
@@ -31,7 +31,7 @@ export interface DeclareHandlerOptions<Input, Payload, Result, Returned> {
 }
 
 /** A handler without its code. Pass it to `submit()`, and to the `@Process()` of the method that implements it. */
-export type HandlerDeclaration<Input, Payload, Result, Returned> = NamedHandler<Input, Payload, AsJson<Result>> & {
+export type HandlerDeclaration<Input, Payload, Result, Returned> = NamedHandler<Input, Payload, AsStored<Result>> & {
   readonly [DECLARED]: DeclareHandlerOptions<Input, Payload, Result, Returned>;
 };
 

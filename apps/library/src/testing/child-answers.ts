@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Deferred, deferred } from '@reeve/base';
+import { decodeValue, encodeValue } from '@reeve/base/values';
 import { toTaskError } from '@reeve/execution/runtime';
-import { type ChildOptions, checkTask, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
+import { type ChildOptions, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
 import { childId } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import { buildSpec } from '@reeve/sdk/requests';
+import { buildSpec, checkStoredTask } from '@reeve/sdk/requests';
 
 /** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
@@ -87,7 +88,7 @@ export class ChildAnswers {
     return [...this.#children.values()].map(({ taskId, childKey, task: { handler, payload, ...options } }) => ({
       taskId,
       handler,
-      payload,
+      payload: decodeValue(payload, 'payload'),
       options: { ...options, ...(childKey !== undefined && { childKey }) },
     }));
   }
@@ -139,7 +140,7 @@ export class ChildAnswers {
       if (!isDeepStrictEqual(known.task.payload, task.payload)) this.changed.add(known.childKey ?? known.taskId);
       return known;
     }
-    checkTask(task);
+    checkStoredTask(task);
     const childKey = mark !== undefined && 'key' in mark ? mark.key : undefined;
     const taskId =
       mark === undefined ? (task.id as TaskId) : childId({ taskId: this.#parent, redriven: this.#firstRun }, mark);
@@ -152,7 +153,7 @@ export class ChildAnswers {
   #run({ handler, payload, shards, eachHost }: Submit['task']): Promise<TaskStatus> | undefined {
     const run = Object.hasOwn(this.#handlers, handler) ? this.#handlers[handler] : undefined;
     if (run === undefined) return undefined;
-    const runOne = async () => run(payload as never);
+    const runOne = async () => run(decodeValue(payload, 'payload') as never);
     const runAll = async () => {
       if (eachHost === true) return { test: { outcome: 'succeeded', result: await runOne() } };
       return shards === undefined ? runOne() : Promise.all(Array.from({ length: shards }, runOne));
@@ -175,7 +176,7 @@ function missingMockError(handler: string): ReeveError {
 
 async function runMock(run: () => Promise<unknown>): Promise<TaskStatus> {
   try {
-    const result = JSON.stringify(await run()) as string | undefined;
+    const result = JSON.stringify(encodeValue(await run(), 'result')) as string | undefined;
     const returned = result === undefined ? {} : { result: JSON.parse(result) as unknown };
     return { outcome: 'succeeded', ...returned, attempts: 1, finishedAt: Date.now() };
   } catch (error) {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CodedError, messageOf } from '@reeve/base';
+import { encodeValue } from '@reeve/base/values';
 import { isStepEntry } from '@reeve/sdk/in-handler';
 import type { CrashTestOptions, DurableRun } from './durable-run-types.ts';
 import { StepProbe } from './step-probe.ts';
@@ -142,12 +143,17 @@ async function differsEveryTime({ baseline, trial, crash, runTrial }: Comparison
 }
 
 function haveSameOutcome(one: Trial, other: Trial): boolean {
-  const toOutcome = ({ run: { outcome, result, error } }: Trial) => [outcome, result, error?.code, error?.message];
+  const toOutcome = ({ run: { outcome, result, error } }: Trial) => [
+    outcome,
+    encodeValue(result, 'result'),
+    error?.code,
+    error?.message,
+  ];
   return isDeepStrictEqual(toOutcome(one), toOutcome(other));
 }
 
 function describe({ outcome, result, error }: DurableRun): string {
-  if (outcome === 'succeeded') return `returned ${String(JSON.stringify(result)).slice(0, 200)}`;
+  if (outcome === 'succeeded') return `returned ${String(JSON.stringify(encodeValue(result, 'result'))).slice(0, 200)}`;
   return outcome === 'failed' ? `failed with ${quote(error?.message ?? '')}` : `was ${outcome}`;
 }
 

@@ -1,5 +1,6 @@
+import { decodeValue, encodeValue } from '@reeve/base/values';
 import { type JournalEntry, newTaskId, type TaskId, type WorkerDefinition } from '@reeve/sdk';
-import { isStepEntry, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { convertEntry, isStepEntry, toAttemptOptions } from '@reeve/sdk/in-handler';
 import { ChildAnswers } from './child-answers.ts';
 import { runCrashTest, type Trial } from './crash-test.ts';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
@@ -58,7 +59,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
       steps: toVisibleSteps(steps),
       elapsedMs: now - options.startedAt,
       ...suspension,
-      ...(restarts.length > 0 && { restarts }),
+      ...(restarts.length > 0 && { restarts: restarts.map((payload) => decodeValue(payload, 'payload')) }),
       ...(charges.length > 0 && { charges }),
       ...(rejectedSignals.length > 0 && { rejectedSignals }),
     },
@@ -78,7 +79,7 @@ async function runTrial(definition: WorkerDefinition, payload: unknown, options:
 
 function toVisibleSteps(entries: readonly JournalEntry[]): readonly JournalEntry[] {
   // A test that continues these steps may run other code.
-  const visible = entries.filter(isStepEntry).map(({ takenOver: _, ...entry }) => entry);
+  const visible = entries.filter(isStepEntry).map(({ takenOver: _, ...entry }) => convertEntry(entry, decodeValue));
   orderEntries.set(
     visible,
     entries.filter((entry) => !isStepEntry(entry)),
@@ -86,7 +87,7 @@ function toVisibleSteps(entries: readonly JournalEntry[]): readonly JournalEntry
   return visible;
 }
 
-/** Adds the hidden entries to the `steps` of a run. */
+/** Returns the `steps` of a run as they are stored, with the hidden entries. */
 export function listAllEntries(steps: readonly JournalEntry[]): readonly JournalEntry[] {
-  return [...steps, ...(orderEntries.get(steps) ?? [])];
+  return [...steps.map((entry) => convertEntry(entry, encodeValue)), ...(orderEntries.get(steps) ?? [])];
 }

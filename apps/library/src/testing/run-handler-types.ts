@@ -1,4 +1,4 @@
-import type { AsJson, Middleware, RunContext, TaskError, WorkerDefinition } from '@reeve/sdk';
+import type { AsStored, Middleware, RunContext, TaskError, WorkerDefinition } from '@reeve/sdk';
 import type { ChildHandlers, SubmittedChild } from './child-answers.ts';
 
 /** Options of `runHandler()`. */
@@ -39,7 +39,7 @@ export interface RunHandlerOptions {
 export interface HandlerRun<Result = unknown> {
   readonly outcome: 'succeeded' | 'failed' | 'cancelled';
   /** The handler's return value after a round trip through JSON. */
-  readonly result?: AsJson<Result>;
+  readonly result?: AsStored<Result>;
   /** The error as a worker would record it. */
   readonly error?: TaskError;
   /** The original value that the last attempt threw. */

@@ -1,4 +1,5 @@
 import { copyArgument } from '@reeve/base';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import {
   checkTask,
   type DurableHandler,
@@ -12,7 +13,7 @@ import {
   type RunContext,
   type WorkerDefinition,
 } from '@reeve/sdk';
-import { FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk/in-handler';
+import { encodePayload, FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk/in-handler';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
 import { runDurable } from './run-durable.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
@@ -21,7 +22,7 @@ import { TestRun } from './test-run.ts';
 
 /**
  * Runs a handler as a worker would, but in this process and without a server. The payload and the result pass through
- * JSON and the handler's schemas, and timeouts, cancellation and retries apply. Works under fake timers, where
+ * their stored form and the handler's schemas, and timeouts, cancellation and retries apply. Works under fake timers, where
  * timeouts follow the fake clock. A durable handler runs in virtual time, so its sleeps and waits take no real time.
  *
  * @example
@@ -79,10 +80,11 @@ export async function runHandler(
   // Rejects a payload that could not be submitted.
   checkTask({ handler: Object.keys(own.handlers)[0] ?? UNNAMED, payload });
   const middleware = [...(worker?.middleware ?? []), ...(own.middleware ?? [])];
+  const stored = encodePayload(APPLICATION_VALUES, { payload });
   const definition = { ...own, middleware, onError: worker?.onError };
-  if (Object.values(own.handlers).some(isDurable)) return runDurable(definition, payload, options);
+  if (Object.values(own.handlers).some(isDurable)) return runDurable(definition, stored, options);
   const misplaced = DURABLE_OPTIONS.find((name) => (options as RunDurableOptions)[name] !== undefined);
-  if (misplaced === undefined) return new TestRun(definition, options).run(payload);
+  if (misplaced === undefined) return new TestRun(definition, options).run(stored);
   const message = `The option ${quoteValue(misplaced)} requires a handler that was declared with durableHandler().`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }

@@ -1,5 +1,7 @@
 import { copyArgument } from '@reeve/base';
-import { requireKnownOptions } from '@reeve/sdk/in-handler';
+import { APPLICATION_VALUES, encodeValue } from '@reeve/base/values';
+import { encodeSignalPayload, quoteValue, ReeveError, requireKnownOptions } from '@reeve/sdk/in-handler';
+import { findEntryBlob } from '@reeve/tasks';
 import type { RunDurableOptions } from './durable-run-types.ts';
 import type { RunHandlerOptions } from './run-handler-types.ts';
 
@@ -35,13 +37,29 @@ const CONTEXT_FIELDS = Object.keys({
   submittedAt: 0,
 } satisfies Record<keyof NonNullable<RunOptions['context']>, 0>);
 
-/** Checks the names of the options of `runHandler()`, and copies their data. @throws ReeveError `invalid_argument` */
+/** Checks the names of the options of `runHandler()`, and turns their values into stored forms. @throws ReeveError `invalid_argument` */
 export function takeRunOptions(options: RunOptions): RunOptions {
   requireKnownOptions(options, { of: 'runHandler()', known: OPTIONS });
-  const { context, signals, saved, crashTest } = options;
+  const { context, signals, saved, steps, crashTest } = options;
   requireKnownOptions(context ?? {}, { of: '"context"', known: CONTEXT_FIELDS });
   if (typeof crashTest === 'object') requireKnownOptions(crashTest, { of: '"crashTest"', known: ['setup', 'verify'] });
   for (const signal of signals ?? [])
     requireKnownOptions(signal, { of: 'a scripted signal', known: ['name', 'payload', 'wait', 'id', 'after'] });
-  return { ...options, ...copyArgument({ context, signals, saved }) };
+  const large = steps?.find((entry) => findEntryBlob(entry) !== undefined);
+  if (large !== undefined) {
+    const advice =
+      'Replace its `valueBlob` with `value`, or `signal.payloadBlob` with `signal.payload`, from reeve.tasks.readValue().';
+    throw new ReeveError(
+      { code: 'invalid_argument', advice },
+      `The value of step ${quoteValue(large.name)} is in the blob store.`,
+    );
+  }
+  const stored = {
+    signals: signals?.map((signal) => ({
+      ...signal,
+      payload: encodeSignalPayload(APPLICATION_VALUES, signal.payload),
+    })),
+    saved: encodeValue(saved, 'saved'),
+  };
+  return { ...options, ...copyArgument({ context, ...stored }) };
 }

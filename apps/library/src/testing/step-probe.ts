@@ -1,4 +1,5 @@
 import { messageOf } from '@reeve/base';
+import { encodeValue } from '@reeve/base/values';
 
 /** A coin flip inside a step is mistaken for a leak once in 2^30 probes. */
 const ROUNDS = 15;
@@ -53,7 +54,7 @@ export class StepProbe {
 
 async function describe(run: () => unknown): Promise<string> {
   try {
-    return `returned ${JSON.stringify(await run())}`;
+    return `returned ${JSON.stringify(encodeValue(await run(), 'result'))}`;
   } catch (error) {
     return `threw ${JSON.stringify(messageOf(error))}`;
   }

@@ -1,4 +1,5 @@
 import { silent } from '@reeve/base';
+import { decodeValue } from '@reeve/base/values';
 import {
   type AttemptRequests,
   type AttemptResult,
@@ -87,6 +88,7 @@ export class TestRun {
     );
   }
 
+  /** @param payload a stored form */
   async run(payload: unknown): Promise<HandlerRun> {
     for (let attempts = 1; ; attempts += 1) {
       const restarts = this.#task?.restarts ?? [];
@@ -100,7 +102,8 @@ export class TestRun {
       }
       const end = this.#task === undefined ? ended : this.#task.undoFirst(ended, { isFinal: isFinal(ended, spec) });
       if (end === undefined) continue;
-      if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };
+      if (end.kind === 'succeeded')
+        return { outcome: 'succeeded', result: decodeValue(end.result, 'result'), ...this.#summary(attempts) };
       const {
         error,
         retry,
@@ -131,7 +134,7 @@ export class TestRun {
       children,
       ...this.#thrown,
     };
-    return state === undefined ? summary : { ...summary, saved: state };
+    return state === undefined ? summary : { ...summary, saved: decodeValue(state, 'state') };
   }
 
   async #attempt(spec: AttemptSpec): Promise<AttemptResult> {

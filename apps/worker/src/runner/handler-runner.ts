@@ -1,12 +1,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import {
   type AttemptResult,
-  encodeValue,
   type Failure,
   type HostedHandler,
   type RunMessage,
   RunningAttempt,
   runHandler,
+  serializeValue,
   toFailure,
   toHandlerFailure,
   trackCurrentAttempt,
@@ -124,7 +124,7 @@ export abstract class HandlerRunner {
     const encoded =
       result.kind === 'failed'
         ? signals.adjustResult(result)
-        : encodeValue(result.result, { bytesMax: settings.resultBytesMax, what: 'result' });
+        : serializeValue(result.result, { bytesMax: settings.resultBytesMax, what: 'result', codec: attempt.codec });
     if (encoded.kind === 'json') reporter.succeeded(head, encoded.json);
     else reporter.report({ ...head, ...encoded });
     this.running.delete(head.n);

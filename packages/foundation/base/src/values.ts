@@ -17,6 +17,18 @@ export interface ValueFacts {
 /** A value cannot be stored, or a stored form is malformed. The message quotes no value. */
 export class ValueError extends CodedError<ValueFacts> {}
 
+/** The two edges between Reeve and the code that uses it. Both throw a `ValueError`, whose path starts with `root`. */
+export interface ValueCodec {
+  readonly encode: (value: unknown, root: string) => unknown;
+  readonly decode: (stored: unknown, root: string) => unknown;
+}
+
+/** For application code. */
+export const APPLICATION_VALUES: ValueCodec = { encode: encodeValue, decode: decodeValue };
+
+/** For a process that passes on what others have encoded: the CLI, the console and the relay. It only validates. */
+export const STORED_FORMS: ValueCodec = { encode: requireStoredForm, decode: (stored) => stored };
+
 /**
  * Returns the stored form of a value. Plain JSON is returned as it is, so serialize or copy the result before the
  * application runs again. `root` starts the path in an error, such as `payload`. `undefined` stays `undefined`, which a record stores by omitting the field.
@@ -34,7 +46,7 @@ export function encodeValue(value: unknown, root: string): unknown {
 /** Returns the value of a stored form. Plain JSON is returned as it is. @throws ValueError */
 export function decodeValue(stored: unknown, root: string): unknown {
   try {
-    return decode(stored);
+    return decode(stored, 'read');
   } catch (error) {
     throw error instanceof Refusal ? error.toError(root) : error;
   }
@@ -42,9 +54,8 @@ export function decodeValue(stored: unknown, root: string): unknown {
 
 /** Describes the first malformed tag of a stored form that comes from outside. */
 export function findMalformedTag(stored: unknown, root: string): string | undefined {
-  if (isEncryptedForm(stored)) return undefined;
   try {
-    decodeValue(stored, root);
+    requireStoredForm(stored, root);
     return undefined;
   } catch (error) {
     if (error instanceof ValueError) return error.message;
@@ -52,10 +63,36 @@ export function findMalformedTag(stored: unknown, root: string): string | undefi
   }
 }
 
-/** Only a whole value is encrypted. */
-function isEncryptedForm(stored: unknown): boolean {
-  if (!isRecord(stored) || stored[TAG] !== 'encrypted') return false;
-  return typeof stored.key === 'string' && typeof stored.value === 'string' && Object.keys(stored).length === 3;
+function requireStoredForm(stored: unknown, root: string): unknown {
+  try {
+    decode(stored, 'check');
+    return stored;
+  } catch (error) {
+    throw error instanceof Refusal ? error.toError(root) : error;
+  }
+}
+
+/**
+ * Replaces each tag with its plain content, for code that compares or prints values: a `Date` becomes its ISO text, a `Set`
+ * an array, and a `Map` with string keys an object. Plain JSON is returned as it is.
+ */
+export function toPlainJson(stored: unknown): unknown {
+  const content = readContent(stored);
+  if (typeof content !== 'object' || content === null) return content;
+  if (Array.isArray(content)) return convertItems(content, (item) => toPlainJson(item) ?? null, undefined);
+  const entries = Object.entries(content);
+  const plain = entries.map(([key, field]) => [key, toPlainJson(field)] as const);
+  return plain.some(([, field], at) => field !== entries[at]?.[1]) ? Object.fromEntries(plain) : content;
+}
+
+/** Like `toPlainJson`, for the outermost level only. The members are still stored forms. */
+export function readContent(stored: unknown): unknown {
+  if (!isRecord(stored) || stored[TAG] === undefined || stored[TAG] === 'encrypted') return stored;
+  const { [TAG]: type, ...fields } = stored;
+  if (typeof type !== 'string') return fields;
+  const { value } = fields;
+  const isKeyed = (type === 'Map' || type === 'object') && isEntries(value);
+  return isKeyed && value.every(([key]) => typeof key === 'string') ? Object.fromEntries(value) : value;
 }
 
 const PATH_CHARACTERS_MAX = 200;
@@ -87,7 +124,9 @@ class Refusal {
 }
 
 type Fields = Record<string, unknown>;
-type Convert = (value: unknown, depth: number) => unknown;
+type Convert<State> = (value: unknown, state: State) => unknown;
+/** `check` lets an encrypted value pass. */
+type Mode = 'read' | 'check';
 
 const TEMPORAL_TYPES = [
   'Instant',
@@ -138,13 +177,13 @@ function isPlainArray(value: object): value is readonly unknown[] {
 }
 
 /** Returns `items` itself unless an item changes. */
-function convertItems(items: readonly unknown[], convert: Convert, depth: number): readonly unknown[] {
+function convertItems<State>(items: readonly unknown[], convert: Convert<State>, state: State): readonly unknown[] {
   let copy: unknown[] | undefined;
   let index = 0;
   try {
     for (; index < items.length; index += 1) {
       const item = items[index];
-      const converted = convert(item, depth);
+      const converted = convert(item, state);
       if (converted === item) continue;
       copy ??= [...items];
       copy[index] = converted;
@@ -158,7 +197,10 @@ function convertItems(items: readonly unknown[], convert: Convert, depth: number
 /** An `undefined` property is listed beside the others, so that a reader of plain JSON finds it absent. */
 function encodeFields(fields: Fields, depth: number): Fields {
   if (Object.hasOwn(fields, TAG))
-    return tag('object', convertEntries(fields, Object.entries(fields), encode, depth + 2));
+    return tag(
+      'object',
+      convertEntries(fields, Object.entries(fields), (one) => encode(one, depth + 2)),
+    );
   let copy: Fields | undefined;
   let absent: string[] | undefined;
   let key = '';
@@ -190,13 +232,13 @@ function toStep(key: string): string {
 
 type Entry = readonly [key: unknown, value: unknown];
 
-function convertEntries(parent: object, entries: readonly Entry[], convert: Convert, depth: number): Entry[] {
+function convertEntries(parent: object, entries: readonly Entry[], convert: (value: unknown) => unknown): Entry[] {
   return entries.map(([key, value], index) => {
     let isKey = true;
     try {
-      const convertedKey = convert(key, depth);
+      const convertedKey = convert(key);
       isKey = false;
-      return [convertedKey, convert(value, depth)];
+      return [convertedKey, convert(value)];
     } catch (error) {
       const step = typeof key === 'string' ? toStep(key) : `.${isKey ? 'keys' : 'values'}()[${index}]`;
       throw Refusal.locate(error, parent, step);
@@ -212,7 +254,10 @@ function encodeInstance(value: object, depth: number): Fields {
     return tag(name === 'Buffer' ? name : 'bytes', (value as Uint8Array).toBase64());
   if (builtIn === `Temporal.${name}` && TEMPORAL_TYPES.some((type) => type === name)) return tag(name, String(value));
   if (builtIn === name && name === 'Map')
-    return tag(name, convertEntries(value, [...(value as Map<unknown, unknown>)], encode, depth + 2));
+    return tag(
+      name,
+      convertEntries(value, [...(value as Map<unknown, unknown>)], (one) => encode(one, depth + 2)),
+    );
   if (builtIn === name && name === 'Set') {
     try {
       return tag(name, convertItems([...(value as Set<unknown>)], encode, depth + 1));
@@ -228,23 +273,23 @@ function encodeInstance(value: object, depth: number): Fields {
   throw new Refusal(`is an instance of ${name}, which cannot be stored. ${advice}`);
 }
 
-function decode(stored: unknown): unknown {
+function decode(stored: unknown, mode: Mode): unknown {
   if (typeof stored !== 'object' || stored === null) return stored;
-  if (Array.isArray(stored)) return convertItems(stored, decode, 0);
+  if (Array.isArray(stored)) return convertItems(stored, decode, mode);
   const fields = stored as Fields;
   const type = fields[TAG];
-  if (type === undefined) return decodeFields(fields);
-  return typeof type === 'string' ? decodeTagged(type, fields) : decodeWithAbsent(fields);
+  if (type === undefined) return decodeFields(fields, mode);
+  return typeof type === 'string' ? decodeTagged(type, fields, mode) : decodeWithAbsent(fields, mode);
 }
 
-function decodeFields(fields: Fields): Fields {
+function decodeFields(fields: Fields, mode: Mode): Fields {
   let copy: Fields | undefined;
   let key = '';
   try {
     for (key in fields) {
       const field = fields[key];
       if (typeof field !== 'object') continue;
-      const value = decode(field);
+      const value = decode(field, mode);
       if (value === field) continue;
       copy ??= { ...fields };
       copy[key] = value;
@@ -256,7 +301,7 @@ function decodeFields(fields: Fields): Fields {
 }
 
 /** Python lists the `unset` fields of a Pydantic model, which means nothing here. */
-function decodeWithAbsent({ [TAG]: note, ...fields }: Fields): Fields {
+function decodeWithAbsent({ [TAG]: note, ...fields }: Fields, mode: Mode): Fields {
   const isList = ([name, keys]: Entry) =>
     (name === 'undefined' || name === 'unset') && Array.isArray(keys) && keys.every((key) => typeof key === 'string');
   if (!isRecord(note) || Object.keys(note).length === 0 || !Object.entries(note).every(isList))
@@ -264,7 +309,7 @@ function decodeWithAbsent({ [TAG]: note, ...fields }: Fields): Fields {
   const keys = (note.undefined ?? []) as readonly string[];
   // A field wins over the list: a person who edits the JSON adds a value, and leaves the list alone.
   const absent = keys.filter((key) => !Object.hasOwn(fields, key));
-  return { ...decodeFields(fields), ...Object.fromEntries(absent.map((key) => [key, undefined])) };
+  return { ...decodeFields(fields, mode), ...Object.fromEntries(absent.map((key) => [key, undefined])) };
 }
 
 const ESCAPE_ADVICE = `Write an object that has this key as {"${TAG}":"object","value":[["${TAG}",…]]}.`;
@@ -273,7 +318,7 @@ interface Reader {
   /** A valid `value`, for the error message. */
   readonly example: unknown;
   /** Returns undefined, or throws a `RangeError` or `SyntaxError`, if the value is malformed. */
-  readonly read: (value: unknown) => unknown;
+  readonly read: (value: unknown, mode: Mode) => unknown;
 }
 
 function fromText(example: string, pattern: RegExp, read: (text: string) => unknown): Reader {
@@ -305,7 +350,7 @@ const READERS = new Map<string, Reader>([
   ['object', { example: [['key', 'value']], read: readObject }],
   // Only Python writes the next five. A Decimal becomes a string, because a number would lose digits.
   ['float', { example: 2, read: (value) => (typeof value === 'number' ? value : undefined) }],
-  ['tuple', { example: [1, 2], read: (value) => (Array.isArray(value) ? decode(value) : undefined) }],
+  ['tuple', { example: [1, 2], read: (value, mode) => (Array.isArray(value) ? decode(value, mode) : undefined) }],
   ['frozenset', { example: [1, 2], read: readSet }],
   ['UUID', fromText('0198a2f4-7c1e-7000-8000-5d2f1c3b4a69', /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i, String)],
   ['Decimal', fromText('19.90', /^[+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:E[+-]?\d+)?|Infinity|s?NaN\d*)$/i, String)],
@@ -319,18 +364,24 @@ const READERS = new Map<string, Reader>([
   ]),
 ]);
 
-function decodeTagged(type: string, fields: Fields): unknown {
+function decodeTagged(type: string, fields: Fields, mode: Mode): unknown {
   const size = Object.keys(fields).length;
   if (type === 'undefined') {
     if (size === 1) return undefined;
     throw new Refusal(`is a malformed undefined. Expected {"${TAG}":"undefined"}.`);
   }
-  if (type === 'encrypted') throw new Refusal('is encrypted, and must be decrypted as a whole before it is read.');
+  if (type === 'encrypted') {
+    if (mode === 'check' && size === 3 && typeof fields.key === 'string' && typeof fields.value === 'string')
+      return fields;
+    throw new Refusal(
+      mode === 'check' ? 'is a malformed encrypted value.' : 'is encrypted, and has not been decrypted.',
+    );
+  }
   const reader = READERS.get(type);
   if (reader === undefined)
     throw new Refusal(`has the unknown "${TAG}" type ${JSON.stringify(type.slice(0, 40))}. ${ESCAPE_ADVICE}`);
   try {
-    const value = size === 2 ? reader.read(fields.value) : undefined;
+    const value = size === 2 ? reader.read(fields.value, mode) : undefined;
     if (value !== undefined) return value;
   } catch (error) {
     if (error instanceof Refusal) throw error;
@@ -357,23 +408,23 @@ function isEntries(value: unknown): value is readonly Entry[] {
 }
 
 /** Like the next two, refuses duplicates, of which one would be lost. */
-function readMap(value: unknown): Map<unknown, unknown> | undefined {
+function readMap(value: unknown, mode: Mode): Map<unknown, unknown> | undefined {
   if (!isEntries(value)) return undefined;
-  const map = new Map(convertEntries(value, value, decode, 0));
+  const map = new Map(convertEntries(value, value, (one) => decode(one, mode)));
   return map.size === value.length ? map : undefined;
 }
 
-function readSet(value: unknown): Set<unknown> | undefined {
+function readSet(value: unknown, mode: Mode): Set<unknown> | undefined {
   if (!Array.isArray(value)) return undefined;
   try {
-    const set = new Set(convertItems(value, decode, 0));
+    const set = new Set(convertItems(value, decode, mode));
     return set.size === value.length ? set : undefined;
   } catch (error) {
     throw Refusal.locate(error, {}, '.values()');
   }
 }
 
-function readObject(value: unknown): Fields | undefined {
-  const map = readMap(value);
+function readObject(value: unknown, mode: Mode): Fields | undefined {
+  const map = readMap(value, mode);
   return map?.keys().every((key) => typeof key === 'string') ? Object.fromEntries(map) : undefined;
 }

@@ -1,27 +1,17 @@
 import { expect, test } from '@jest/globals';
 import { copyArgument } from '../src/copy-argument.ts';
 
-class Money {
-  #cents = 1;
-  add(): void {
-    this.#cents += 1;
-  }
-  toJSON(): number {
-    return this.#cents;
-  }
-}
-
 class Point {
   x = 1;
 }
 
-test('copyArgument() keeps the JSON that the value had at the call', () => {
+test('copyArgument() keeps the content that the value had at the call', () => {
   const value = {
     list: [{ a: 1 }],
     at: new Date(5),
     bytes: Buffer.from('a'),
     url: new URL('http://a.invalid/'),
-    money: new Money(),
+    byId: new Map([[1, new Set([1])]]),
     point: new Point(),
     odd: JSON.parse('{"__proto__":{"a":1}}'),
   };
@@ -30,9 +20,10 @@ test('copyArgument() keeps the JSON that the value had at the call', () => {
   value.at.setTime(6);
   value.bytes.fill(0);
   value.url.pathname = '/b';
-  value.money.add();
+  value.byId.get(1)?.add(2);
   value.point.x = 2;
   expect(JSON.stringify(copy)).toBe(json);
+  expect(copy.byId).toEqual(new Map([[1, new Set([1])]]));
 });
 
 test('copyArgument() keeps handlers, signals and a cycle', () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { decodeValue, encodeValue, findMalformedTag } from '@reeve/base/values';
+import { decodeValue, encodeValue, findMalformedTag, toPlainJson } from '@reeve/base/values';
 import { describeExactly, storableValue } from '@reeve/testkit/values';
 import * as fc from 'fast-check';
 
@@ -78,9 +78,21 @@ describe('encodeValue()', () => {
   });
 });
 
-test('an encrypted form may come in as a whole value, and is never decoded', () => {
+test('toPlainJson() replaces each tag with its content', () => {
+  const value = {
+    at: new Date(0),
+    ids: new Set([1n]),
+    by: new Map([['a', [undefined]]]),
+    n: new Map([[1, 2]]),
+    no: undefined,
+  };
+  const plain = { at: '1970-01-01T00:00:00.000Z', ids: ['1'], by: { a: [null] }, n: [[1, 2]] };
+  expect(JSON.stringify(toPlainJson(encodeValue(value, 'value')))).toBe(JSON.stringify(plain));
+});
+
+test('an encrypted form may come in and is never decoded', () => {
   const encrypted = { $reeve: 'encrypted', key: 'a', value: 'AA==' };
   expect(findMalformedTag(encrypted, 'payload')).toBeUndefined();
-  expect(findMalformedTag({ card: encrypted }, 'payload')).toContain('payload.card is encrypted');
+  expect(findMalformedTag({ card: { ...encrypted, key: 1 } }, 'payload')).toContain('payload.card is a malformed');
   expect(() => decodeValue(encrypted, 'payload')).toThrow(refusalAt('payload'));
 });

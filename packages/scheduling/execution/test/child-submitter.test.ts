@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import { newTaskId } from '@reeve/sdk';
 import { toCascadeReason } from '@reeve/tasks/canceller';
 import { ChildSubmitter } from '../src/handler/child-submitter.ts';
@@ -8,9 +9,12 @@ import { ChildSubmitter } from '../src/handler/child-submitter.ts';
 function createSubmitter() {
   const attempt = new AbortController();
   const requests: string[] = [];
-  const submitter = new ChildSubmitter({ signal: attempt.signal, ended: false }, (_, request) => {
-    requests.push(request.do);
-  });
+  const submitter = new ChildSubmitter(
+    { signal: attempt.signal, ended: false, codec: APPLICATION_VALUES },
+    (_, request) => {
+      requests.push(request.do);
+    },
+  );
   const reply = (value: unknown) => submitter.onReply(requests.length, { kind: 'done', value });
   const submit = () => {
     const submitting = submitter.submit('resize');

@@ -15,7 +15,7 @@ export { isInstance } from './handlers/classes.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
-export { checkStored } from './handlers/stored-value.ts';
+export { checkPayload, listNewParts, NEVER_STORED } from './handlers/schema-output.ts';
 export { checkHandler, listSensitive, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
 export { requireKnownOptions, takeOptions } from './options/known-options.ts';
 export { pickStartOptions, type StartOptions } from './options/start-options.ts';
@@ -28,4 +28,4 @@ export { quoteValue, requireMilliseconds, requireSignal, requireText } from './s
 export { checkedName, requireName } from './submit/handler-name.ts';
 export { invalid } from './submit/invalid-task.ts';
 export { toTimestamp } from './submit/timestamp.ts';
-export { describeEmptied, warnIfEmptied } from './values/emptied-values.ts';
+export { convertEntry, decodeReport, decodeResult, encodePayload, encodeSignalPayload } from './values/stored-forms.ts';

@@ -49,7 +49,7 @@ export type {
 export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { EncryptionKey, EncryptionOptions } from './encryption/keyring.ts';
-export type { AsJson } from './handlers/as-json.ts';
+export type { AsJson, AsStored, NotStorable } from './handlers/as-stored.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
 export type {
@@ -105,9 +105,10 @@ export type {
   WaitEventOptions,
   WaitsEvent,
 } from './streams/stream-types.ts';
+export { checkTask } from './submit/check-task.ts';
 export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
 export type { SubmitSignal } from './submit/signal-submitter.ts';
-export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';
+export type { SubmitManyOptions } from './submit/submitter.ts';
 export * from './submit/task-id.ts';
 export type {
   CommandRequest,

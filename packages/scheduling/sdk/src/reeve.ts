@@ -44,23 +44,20 @@ import { checkedName, requireDurable, requireName } from './submit/handler-name.
 import { mapRequests } from './submit/invalid-task.ts';
 import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from './submit/middleware.ts';
 import type { SubmitArgument } from './submit/submit-argument.ts';
-import {
-  checkTasks,
-  type PreparedTask,
-  resolveBatchMax,
-  type SubmitManyOptions,
-  Submitter,
-} from './submit/submitter.ts';
+import { checkTasks, type Intake, resolveBatchMax, type SubmitManyOptions, Submitter } from './submit/submitter.ts';
 import { takeRequest } from './submit/take-request.ts';
 import { taskIdOf } from './submit/task-id.ts';
 import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from './submit/task-request.ts';
 import type { Placed } from './submit/unique-submitter.ts';
+import { enableCodec, getCodec } from './values/connection-codec.ts';
+import { decodeReport, encodeSignalPayload } from './values/stored-forms.ts';
 import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
 import type { PublishedChange, TaskChange } from './watch/task-changes.ts';
 import { Webhooks } from './webhooks/webhooks.ts';
 import { Workflows } from './workflows/workflows.ts';
 
 export { withoutAudit } from './audit/audited.ts';
+export { withStoredForms } from './values/connection-codec.ts';
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -139,6 +136,7 @@ export class Reeve {
     this.#session = { connection, layout, history };
     keepSession(this, this.#session);
     enableAudit(connection);
+    enableCodec(connection);
     this.queues = new Queues(this.#session);
     this.tasks = new Tasks(this.#session);
     this.#connection = connection;
@@ -232,7 +230,7 @@ export class Reeve {
     // Middleware expects a string.
     if (Number.isSafeInteger(given.fairnessKey)) given.fairnessKey = `${given.fairnessKey}`;
     const options = given as SubmitHandlerOptions;
-    const sent = takeSignal(signal);
+    const sent = this.#takeSignal(signal);
     if (typeof handler === 'string') return this.#submitOne(this.#take({ ...options, handler, payload }), sent);
     const request = this.#take({ ...mergeDefaults(handler, options), handler: requireName(handler), payload });
     await checkedName(handler, payload);
@@ -263,7 +261,8 @@ export class Reeve {
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
   ): AsyncGenerator<readonly TaskHandle[]> {
-    const sendAll = (some: typeof requests) => this.#sendMany(some, options);
+    const sendAll = (some: typeof requests) =>
+      this.#sendMany(some, options, { take: (request) => this.#encode(request) });
     yield* this.#middleware.length === 0
       ? sendAll(requests)
       : submitManyThrough(this.#middleware, requests, { batchMax: resolveBatchMax(options), sendAll });
@@ -276,8 +275,11 @@ export class Reeve {
     const copy = isCollection ? mapRequests(requests, (request) => this.#take(request)) : undefined;
     // A middleware may yet complete a request.
     const batches =
-      copy !== undefined && copy.length > 1 && this.#middleware.length === 0
-        ? this.#sendMany(copy, options, await checkTasks(copy))
+      copy !== undefined && this.#middleware.length === 0
+        ? this.#sendMany(copy, options, {
+            take: (taken) => taken,
+            checked: copy.length > 1 ? await checkTasks(copy) : [],
+          })
         : this.#submitMany(copy ?? requests, options);
     const handles: TaskHandle[] = [];
     for await (const some of batches) handles.push(...some);
@@ -307,7 +309,8 @@ export class Reeve {
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
   async list(options: ListOptions & CallOptions = {}): Promise<TaskPage> {
     requireKnownOptions(options, { of: 'list()', known: [...FILTER_FIELDS, 'limit', 'before', 'signal', 'timeoutMs'] });
-    return this.#list(listWithArchived, options);
+    const page = await this.#list(listWithArchived, options);
+    return { ...page, tasks: page.tasks.map((task) => decodeReport(getCodec(this.#connection), task)) };
   }
 
   async #list(read: typeof listLive, { signal, timeoutMs, limit, before, ...filter }: ListOptions & CallOptions) {
@@ -321,7 +324,11 @@ export class Reeve {
   watch(options?: WatchOptions): AsyncGenerator<TaskChange>;
   watch(options: WatchOptions = {}): AsyncGenerator<TaskChange | PublishedChange> {
     requireKnownOptions(options, { of: 'watch()', known: ['taskIds', 'progress', 'published', 'signal'] });
-    return new ChangeFeed(this.#connection, this.#layout, { ...options }).read();
+    return this.#decodeChanges(new ChangeFeed(this.#connection, this.#layout, { ...options }).read());
+  }
+
+  async *#decodeChanges<Change extends object>(changes: AsyncGenerator<Change>): AsyncGenerator<Change> {
+    for await (const change of changes) yield decodeReport(getCodec(this.#connection), change);
   }
 
   /** Lists the connected workers. */
@@ -365,9 +372,18 @@ export class Reeve {
     return this.close();
   }
 
-  /** A middleware reads the payload, so it gets a copy instead of the JSON. */
+  /** A middleware reads the payload, so it gets a copy instead of the stored form. */
   #take(request: TaskRequest): TaskRequest {
-    return this.#middleware.length === 0 ? takeRequest(request) : copyArgument(request);
+    return this.#middleware.length === 0 ? this.#encode(request) : copyArgument(request);
+  }
+
+  #encode(request: TaskRequest): TaskRequest {
+    return takeRequest(request, getCodec(this.#connection));
+  }
+
+  #takeSignal(signal: SubmitArgument['signal']): SubmitArgument['signal'] {
+    if (!isSubmitSignal(signal)) return signal;
+    return takeSignal({ ...signal, payload: encodeSignalPayload(getCodec(this.#connection), signal.payload) });
   }
 
   async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {
@@ -378,7 +394,7 @@ export class Reeve {
         this.#handles,
       );
     if (this.#middleware.length === 0) return send(request);
-    const handle = await submitThrough(this.#middleware, request, send);
+    const handle = await submitThrough(this.#middleware, request, (task) => send(this.#encode(task)));
     if (handle instanceof SubmittedTask) return handle;
     // Middleware has returned a handle of its own.
     const task = new SubmittedTask(handle.taskId, this.#handles);
@@ -408,9 +424,9 @@ export class Reeve {
   async *#sendMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
-    checked?: readonly PreparedTask[],
+    intake: Intake,
   ): AsyncGenerator<readonly TaskHandle[]> {
-    for await (const placed of this.#submitter.submitMany(requests, options, checked)) {
+    for await (const placed of this.#submitter.submitMany(requests, options, intake)) {
       yield placed.map((place) => this.#toHandle(place));
     }
   }

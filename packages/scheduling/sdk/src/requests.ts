@@ -3,7 +3,8 @@
 export { toDeclaredOptions } from './options/declared-options.ts';
 export { resolveOptions } from './options/resolve-options.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';
-export { checkTask, isSameTask } from './submit/submitter.ts';
+export { checkStoredTask } from './submit/check-task.ts';
+export { isSameTask } from './submit/submitter.ts';
 export { taskIdOf } from './submit/task-id.ts';
 export { buildSpec } from './submit/task-request.ts';
 export { LargeValues } from './values/large-values.ts';

@@ -65,11 +65,13 @@ describe('handler defaults', () => {
   });
 });
 
-test('checkedName() validates the payload after JSON', async () => {
+test('checkedName() validates the payload as it will arrive', async () => {
   const withDate = (at: z.ZodType) => handler({ name: 'h', payload: z.object({ at }), run });
-  await expect(checkedName(withDate(z.date()), { at: new Date() })).rejects.toMatchObject({ code: 'invalid_task' });
+  await expect(checkedName(withDate(z.iso.datetime()), { at: new Date() })).rejects.toMatchObject({
+    code: 'invalid_task',
+  });
   await expect(checkedName(withDate(z.coerce.date()), { at: new Date() })).resolves.toBe('h');
-  await expect(checkedName(withDate(z.iso.datetime()), { at: new Date() })).resolves.toBe('h');
+  await expect(checkedName(withDate(z.date()), { at: new Date() })).resolves.toBe('h');
 });
 
 describe('buildSchedule()', () => {

@@ -78,10 +78,10 @@ describe('handler objects', () => {
 
   test('type and validate the steps and the input of a workflow', async () => {
     const { workflows } = await stage.reeve();
-    const input = z.object({ to: z.string(), copies: z.number().default(1) });
+    const input = z.object({ to: z.string(), copies: z.number().optional() });
     const flow = { input, steps: { a: { task: { handler: send, payload: { to: { $from: 'input.to' } } } } } };
     const { work } = await readSpec(await workflows.submit('w', flow, { to: 'x' }));
-    expect(work).toMatchObject({ payload: { input: { to: 'x', copies: 1 } } });
+    expect(work).toMatchObject({ payload: { input: { to: 'x' } } });
     await workflows.submit('w', { steps: { a: { task: { handler: send, payload: { to: 'x', kind: 'html' } } } } });
     // @ts-expect-error `to` must be a string
     await expect(workflows.submit('w', flow, { to: 1 })).rejects.toMatchObject(invalid);

@@ -80,7 +80,7 @@ describe('sendSignal()', () => {
     ['an empty name', ['']],
     ['a slash in the name', ['a/b']],
     ['a function', ['yes', () => 1]],
-    ['a bigint', ['yes', 1n]],
+    ['a symbol', ['yes', Symbol()]],
     ['a large payload', ['yes', 'é'.repeat(33_000)]],
     ['an empty id', ['yes', null, { id: '' }]],
   ])('rejects %s', async (_, args) => {

@@ -149,7 +149,7 @@ describe('submit()', () => {
       hasResult<number>()(await reeve.submit<typeof size>('size', 'a'));
       hasResult<readonly number[]>()(await reeve.submit<typeof size>('size', 'a', { shards: 2 }));
       hasResult<HostResults<number>>()(await reeve.submit<typeof size>('size', 'a', { eachHost: true }));
-      hasResult<string>()(await reeve.submit<typeof now>('now'));
+      hasResult<Date>()(await reeve.submit<typeof now>('now'));
       // @ts-expect-error: the payload has the wrong type.
       await reeve.submit<typeof resize>('resize', { file: 7 });
       // @ts-expect-error: the payload is required.
@@ -177,7 +177,7 @@ describe('submit()', () => {
     ['1,001 levels', nested(1_001), 'more than 1000 levels deep'],
     ['100,000 levels', nested(100_000), 'more than 1000 levels deep'],
     ['itself', circular, 'circular'],
-    ['a BigInt', 1n, 'BigInt'],
+    ['a class instance', { at: new URL('http://a') }, 'payload.at is an instance of URL'],
   ])('rejects a payload with %s', async (_what, payload, message) => {
     await expect(reeve.submit('a', payload)).rejects.toMatchObject({
       code: 'invalid_task',
@@ -250,7 +250,7 @@ describe('submit()', () => {
       '"zone" with the value undefined',
     ],
     ['labels in a map', (sdk) => sdk.submit('a', 1, { on: new Map([['zone', 'a']]) as never }), 'an object of labels'],
-    ['a function as payload', (sdk) => sdk.submit('a', () => 1), 'must be a JSON value; got a function'],
+    ['a function as payload', (sdk) => sdk.submit('a', () => 1), 'payload is a function'],
     [
       'a handler without a name',
       (sdk) => sdk.submit(handler({ run: () => 1 }) as never, 1),
@@ -397,8 +397,7 @@ describe('connect()', () => {
 
 describe.each<[string, object]>([
   ['an invalid option', { priority: 5_000 }],
-  ['a payload that is no JSON', { payload: 1n }],
-  ['a long payload that is no JSON', { payload: ['x'.repeat(2_000), { n: 1n }] }],
+  ['a payload that cannot be stored', { payload: Symbol() }],
 ])('a bulk submit with %s', (_, wrong) => {
   const build = (queue: string) =>
     Array.from({ length: 9 }, (_, at) => ({ handler: 'mail', queue, ...(at === 7 && wrong) }));

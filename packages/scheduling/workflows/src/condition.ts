@@ -1,3 +1,4 @@
+import { toPlainJson } from '@reeve/base/values';
 import {
   hasValue,
   isBlockedPath,
@@ -53,10 +54,10 @@ export function areExclusive(a: Condition, b: Condition): boolean {
 
 function compare(condition: Condition, scope: Scope): boolean {
   const { equals, above, below, exists } = condition;
-  const value = resolveOperand(condition, scope) ?? null;
+  const value = toPlainJson(resolveOperand(condition, scope)) ?? null;
   if (exists !== undefined && exists !== (value !== null)) return false;
   if (equals !== undefined) {
-    const expected = resolve(equals, scope);
+    const expected = toPlainJson(resolve(equals, scope));
     // A reference may read a command's output too. A string in the definition is meant as text.
     if (
       !matches(value, expected) &&

@@ -1,4 +1,5 @@
 import { hash32 } from '@reeve/base';
+import { readContent } from '@reeve/base/values';
 import { isConditionMet, isItemCondition } from './condition.ts';
 import { isReference, resolve, type Scope } from './reference.ts';
 import { isFullTail } from './step-outcome.ts';
@@ -15,7 +16,7 @@ export interface Item {
 
 /** Lists the items that a fan-out runs: list elements or non-blank lines that pass its `when`. @throws StepError */
 export function selectItems({ each, when }: Step, scope: Scope): readonly Item[] {
-  const resolved = resolve(each, scope) ?? [];
+  const resolved = readContent(resolve(each, scope)) ?? [];
   if (typeof resolved === 'string') requireWholeText(each, resolved, scope);
   const values = typeof resolved === 'string' ? resolved.split(/\r?\n/).filter((line) => line.trim() !== '') : resolved;
   if (!Array.isArray(values)) {

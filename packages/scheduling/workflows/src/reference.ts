@@ -1,3 +1,4 @@
+import { readContent } from '@reeve/base/values';
 import { type StepOutcome, toStepStatus, truncatedOutput } from './step-outcome.ts';
 import { isRecord, type Reference, StepError, type StepName } from './workflow.ts';
 
@@ -101,6 +102,7 @@ function lookUp(path: string, scope: Scope): Lookup {
   let { value } = start;
   let parent = root;
   for (const key of keys) {
+    value = readContent(value);
     const isPresent = typeof value === 'object' && value !== null && Object.hasOwn(value, key);
     if (!isPresent) return { missing: `${parent} ${describeValue(value)}. Correct the path, or add a "default".` };
     value = (value as Readonly<Record<string, unknown>>)[key];

@@ -1,6 +1,7 @@
 /* The settings of a step that a reference may supply: `parallel`, `sleep` and `timeout`. */
 
 import { toDurationMs } from '@reeve/base';
+import { toPlainJson } from '@reeve/base/values';
 import { WAIT_MS_MAX } from '@reeve/tasks';
 import { toNumber } from './condition.ts';
 import { isReference, resolve, type Scope } from './reference.ts';
@@ -19,7 +20,7 @@ export function toWaitMs(value: unknown): number | undefined {
 export function resolveWaitMs(step: WaitStep, scope: Scope): number | undefined {
   const given = step.sleep ?? (step as SignalStep).timeout;
   if (!isReference(given)) return toWaitMs(given);
-  const value = resolve(given, scope);
+  const value = toPlainJson(resolve(given, scope));
   const ms = toWaitMs(value);
   if (ms !== undefined) return ms;
   throw unusable(given, { value, key: step.sleep === undefined ? 'timeout' : 'sleep', rule: DURATION_RULE });
@@ -28,7 +29,7 @@ export function resolveWaitMs(step: WaitStep, scope: Scope): number | undefined 
 /** The number of items that may run concurrently. @throws StepError */
 export function resolveParallel({ parallel = PARALLEL_DEFAULT }: Pick<Step, 'parallel'>, scope: Scope): number {
   if (!isReference(parallel)) return parallel;
-  const value = resolve(parallel, scope);
+  const value = toPlainJson(resolve(parallel, scope));
   const count = toNumber(value);
   if (typeof count === 'number' && Number.isSafeInteger(count) && count >= 1) return count;
   throw unusable(parallel, { value, key: 'parallel', rule: 'a whole number of at least 1' });

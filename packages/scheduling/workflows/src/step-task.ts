@@ -1,3 +1,4 @@
+import { toPlainJson } from '@reeve/base/values';
 import { classifyWork, type Tags } from '@reeve/tasks';
 import type { Item } from './items.ts';
 import { digestValue } from './items.ts';
@@ -127,7 +128,8 @@ function checkArgument(text: string, field: string): string {
   );
 }
 
-function stringify(value: unknown): string {
+function stringify(stored: unknown): string {
+  const value = toPlainJson(stored);
   if (value === undefined || value === null) return '';
   return typeof value === 'string' ? trimFinalNewline(value) : JSON.stringify(value);
 }

@@ -10,7 +10,7 @@ export function* checkPayload(subject: Subject, evidence: Evidence): Generator<F
       ? subject.passes.filter(({ stamp }) => stamp !== undefined)
       : listPassesOfWork(subject, evidence).filter(({ taskId }) => taskId === subject.task.id);
   const stamps = new Set(passes.map(({ stamp }) => stamp));
-  if (stamps.size > 1) yield ['payload-changed', `its passes saw the generated defaults ${[...stamps]}`];
+  if (stamps.size > 1) yield ['payload-changed', `its passes saw the defaults ${[...stamps]}`];
   if (subject.run.status?.error?.code === 'payload_invalid' && passes.length > 0)
     yield ['payload-changed', 'its schema failed it after it had begun'];
 }

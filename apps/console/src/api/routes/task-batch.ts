@@ -1,5 +1,6 @@
-import { checkTask, ReeveError, type TaskRequest } from '@reeve/sdk';
+import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { withCallerTrace } from '@reeve/sdk/following';
+import { checkStoredTask } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
@@ -46,7 +47,7 @@ function parseTask(given: unknown, index: number): TaskRequest {
   try {
     const schema = pickTaskSchema(given);
     const request = validate<unknown>(schema, given, Object.keys(schema.shape)) as TaskRequest;
-    checkTask(request);
+    checkStoredTask(request);
     return request;
   } catch (error) {
     if (!(error instanceof ApiError || error instanceof ReeveError)) throw error;

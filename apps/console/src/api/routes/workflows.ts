@@ -1,3 +1,4 @@
+import { STORED_FORMS } from '@reeve/base/values';
 import type { TaskRequest } from '@reeve/sdk';
 import { buildWorkflowReport, getSession } from '@reeve/sdk/following';
 import { omitOptions } from '@reeve/sdk/options';
@@ -91,7 +92,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { name, workflow, input, ...rest } = context.body;
       const warnings: string[] = [];
-      const checked = await checkedWorkflow(name, workflow, (warning) => void warnings.push(warning));
+      const checked = await checkedWorkflow(name, workflow, { warn: (warning) => void warnings.push(warning) });
       const payload = { workflow: checked, ...(input !== undefined && { input }) };
       const response = await submitByKey(context, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
       return { ...response, ...(warnings.length > 0 && { warnings: warnings.slice(0, WARNINGS_MAX) }) };
@@ -181,7 +182,7 @@ async function authorizeCorrection(
   const task = await readRequestedTask(context);
   const { work, queue } = task.spec;
   const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';
-  const workflow = await checkedCorrection(name, given, work);
+  const workflow = await checkedCorrection(name, given, { work, codec: STORED_FORMS });
   await authorizeSubmit(context, { handler: workflowHandler(name), payload: { workflow }, queue });
   // A corrected definition could pass the sensitive input and results to any handler, so it needs the "reveal" right
   // too.

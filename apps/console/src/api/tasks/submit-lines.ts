@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { codeOf, eachLimited } from '@reeve/base';
-import { checkTask, newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
+import { newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
+import { checkStoredTask } from '@reeve/sdk/requests';
 import { type Caller, foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError, toProblemDetails } from '../api-error.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
@@ -132,7 +133,7 @@ function parseTask(text: string): TaskRequest {
   const value = parseJson(text, 'The line');
   const schema = pickTaskSchema(value);
   const request = validate<unknown>(schema, value, Object.keys(schema.shape)) as TaskRequest;
-  checkTask(request);
+  checkStoredTask(request);
   return request;
 }
 

@@ -1,4 +1,5 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
+import { type ValueCodec, ValueError } from '@reeve/base/values';
 import { StepFailedError } from '@reeve/sdk/handlers';
 import type { AttemptResult, RetryDecision, TaskError, WakeConditions, Work } from '@reeve/tasks';
 import type { AbortReason } from './messages.ts';
@@ -14,20 +15,23 @@ type Encoded = { readonly kind: 'json'; readonly json: string | undefined } | Fa
 interface EncodeLimits {
   readonly bytesMax: number;
   readonly what: 'result' | 'state' | 'payload' | 'chunk';
+  /** Without it, the value is JSON already. */
+  readonly codec?: ValueCodec;
 }
 
 /**
- * Serializes a value. Fails if it is not JSON-serializable, too large, or too deeply nested to read back.
+ * Returns the JSON of a value's stored form. Fails if the codec refuses it, or if it is too large or too deeply nested to read back.
  */
-export function encodeValue(value: unknown, { bytesMax, what }: EncodeLimits): Encoded {
+export function serializeValue(value: unknown, { bytesMax, what, codec }: EncodeLimits): Encoded {
   try {
-    const json = JSON.stringify(value) as string | undefined;
+    const json = JSON.stringify(codec === undefined ? value : codec.encode(value, what)) as string | undefined;
     // A UTF-16 code unit takes at most three bytes.
     const bytes = json === undefined || json.length * 3 <= bytesMax ? 0 : Buffer.byteLength(json);
     if (json !== undefined && isNestedDeeper(json, NESTING_MAX)) return tooDeep(what);
     if (bytes <= bytesMax) return { kind: 'json', json };
     return failed('result_invalid', `The ${what} is ${bytes} bytes as JSON; the limit is ${bytesMax}`, 'never');
   } catch (error) {
+    if (error instanceof ValueError) return failed('result_invalid', error.message, 'never');
     if (isTooDeepToWrite(error)) return tooDeep(what);
     return failed('result_invalid', `The ${what} is not JSON-serializable: ${messageOf(error)}`, 'never');
   }

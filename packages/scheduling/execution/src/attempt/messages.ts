@@ -35,7 +35,7 @@ export interface RunMessage {
   readonly trace?: TraceContext | undefined;
   /** The latest checkpoint. */
   readonly saved?: unknown;
-  /** What the schema of a plain handler made of the payload in an earlier attempt. */
+  /** What the schema of a plain handler made of the payload in an attempt before 2.0. */
   readonly savedPayload?: RecordedPayload | undefined;
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Number of retries that the policy allows if this attempt fails. Undefined for an at-most-once task. */
@@ -71,7 +71,6 @@ export type HandlerMessage =
       readonly kind: 'save';
       readonly n: number;
       readonly state: unknown;
-      readonly payload?: RecordedPayload | undefined;
     }
   /** A request about a child task. `call` numbers these requests within the attempt. */
   | { readonly kind: 'ask'; readonly n: number; readonly call: number; readonly request: ChildRequest }

@@ -5,13 +5,12 @@ import {
   findDurationAdvice,
   findTimeAdvice,
   isNegativeDuration,
-  isNestedDeeper,
   messageOf,
-  NESTING_MAX,
   nearest,
   toDurationMs,
   toTemporalText,
 } from '@reeve/base';
+import type { ValueCodec } from '@reeve/base/values';
 import type { SignalWaitOptions, StepOptions } from '@reeve/sdk/handlers';
 import { quoteValue, toTimestamp } from '@reeve/sdk/in-handler';
 import type { RetryPolicy } from '@reeve/tasks';
@@ -32,7 +31,7 @@ import {
 import { RETRIES_MAX } from '@reeve/tasks/task';
 import type { WaitRequest } from './durable-waits.ts';
 import { parseMeasured } from './entry-size.ts';
-import { MisuseError, misuse } from './misuse-error.ts';
+import { type MisuseError, misuse } from './misuse-error.ts';
 
 const NAME_CHARACTERS_MAX = 200;
 const STEP_OPTIONS = [
@@ -180,45 +179,14 @@ export function toSignalRequest(name: string, options: SignalWaitOptions, now: n
   };
 }
 
-/** Copies a step's result through JSON. A value that JSON would silently empty or drop is an error. */
-export function toStoredResult(name: string, result: unknown, onInstance: () => void): unknown {
-  let hasInstance = false;
-  const refuse = (reason: string) =>
-    misuse(
-      'step_result_invalid',
-      `The result of step ${quoteValue(name)} is not JSON: ${reason}. Return plain objects, arrays, strings, numbers, booleans or nothing.`,
-    );
-  const replacer = (key: string, value: unknown) => {
-    const found = findNonJson(value);
-    if (found !== undefined) throw refuse(`${key === '' ? 'it' : `the property ${quoteValue(key)}`} is ${found}`);
-    hasInstance ||= isInstance(value);
-    return value;
-  };
+/** Returns a copy of the stored form of a step's result. @throws MisuseError */
+export function toStoredResult(name: string, result: unknown, codec: ValueCodec): unknown {
   try {
-    const json = JSON.stringify(result, replacer) as string | undefined;
-    if (json === undefined) return undefined;
-    if (isNestedDeeper(json, NESTING_MAX)) throw refuse(`it is nested more than ${NESTING_MAX} levels deep`);
-    if (hasInstance) onInstance();
-    return parseMeasured(json);
+    const json = JSON.stringify(codec.encode(result, 'result')) as string | undefined;
+    return json === undefined ? undefined : parseMeasured(json);
   } catch (error) {
-    throw error instanceof MisuseError ? error : refuse(messageOf(error).replace(/\n.*/s, '').slice(0, 200));
+    throw misuse('step_result_invalid', `Step ${quoteValue(name)}: ${messageOf(error).slice(0, 500)}`);
   }
-}
-
-/** Whether the value is a class instance, which JSON may store only in part, for example without its getters. */
-function isInstance(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  return Object.getPrototypeOf(value) !== Object.prototype;
-}
-
-function findNonJson(value: unknown): string | undefined {
-  const type = typeof value;
-  if (type === 'function' || type === 'symbol' || type === 'bigint') return `a ${type}`;
-  if (type === 'number') return Number.isFinite(value) ? undefined : String(value);
-  if (type !== 'object' || value === null || Array.isArray(value)) return undefined;
-  // A Map, Set, Promise, Error or Response keeps its content where JSON cannot see it.
-  const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
-  return tag === 'Object' ? undefined : `an instance of ${tag.slice(0, 200)}`;
 }
 
 /** A wait that is computed from a time, as in `dueAt - Date.now()`, is negative if a crash or a backlog has delayed it. */

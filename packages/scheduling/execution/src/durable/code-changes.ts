@@ -84,7 +84,7 @@ export class CodeChanges {
    */
   async #mayHavePassed(): Promise<boolean> {
     const { replay, loaded, release, isNewChildOutcome } = this.#options;
-    // With a schema, the payload is recorded before the handler first runs.
+    // With a schema, its entry is recorded before the handler first runs.
     if (
       loaded.isNew === true ||
       (loaded.hasSchema === true && !loaded.entries.some(({ name }) => name === PAYLOAD_ENTRY))

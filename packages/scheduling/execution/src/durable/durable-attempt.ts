@@ -62,7 +62,7 @@ interface OpenedJournal {
 
 /** One attempt of a durable handler. */
 export class DurableAttempt {
-  readonly restart = new Restart();
+  readonly restart: Restart;
   readonly #attempt: RunningAttempt;
   readonly #journal: Journal;
   readonly #loaded: LoadedJournal;
@@ -95,6 +95,7 @@ export class DurableAttempt {
   }
 
   private constructor(attempt: RunningAttempt, { journal, loaded, hooks, stamp }: OpenedJournal) {
+    this.restart = new Restart(attempt.codec);
     this.#hooks = hooks;
     const timeoutMs = hooks?.timeoutLeftMs ?? attempt.message.timeoutMs;
     this.#attempt = attempt;
@@ -132,17 +133,17 @@ export class DurableAttempt {
   }
 
   /**
-   * Returns the payload with which the task began, or undefined if the attempt is suspended. Only the first attempt calls `parse`.
+   * Returns the handler's payload, or undefined if the attempt is suspended.
    * @throws AttemptError
    */
-  async resolvePayload(schema: Schema | undefined, parse: () => Promise<unknown>): Promise<unknown> {
-    const { payload: input, message } = this.#attempt;
+  async resolvePayload(schema: Schema | undefined): Promise<unknown> {
+    const { context, message } = this.#attempt;
     const warn = (text: string) => this.#attempt.logger.warn(text);
     const record = (entry: JournalEntry) => this.#writeOutsideTimeout(() => this.#journal.record(entry));
     const journal = { now: () => this.#journal.now(), record };
     const loaded = this.#loaded;
     try {
-      return await resolvePayload({ input, schema, parse, journal, loaded, attempt: message.attempt, warn });
+      return await resolvePayload({ input: context.payload, schema, journal, loaded, attempt: message.attempt, warn });
     } catch (error) {
       if (!(error instanceof StoreOutageError)) throw error;
       this.#suspension = { until: error.facts.until };
@@ -314,7 +315,7 @@ export class DurableAttempt {
       changed: (name, options) => work((call) => changes.answer(call, name, options)),
       commit: () => work((call) => marks.commit(call)),
       now: () => work((call) => marks.now(call)),
-      ...createWaitMembers(replay),
+      ...createWaitMembers(replay, this.#attempt.codec),
     };
     addFailAsChanged(members.step, replay);
     return members as DurableMembers;

@@ -6,6 +6,7 @@ import {
   type CancelOptions,
   type ChildActivity,
   type ChildPlacement,
+  decodeResult,
   quoteValue,
   ReeveError,
   type RetryOptions,
@@ -252,7 +253,7 @@ class DurableChild extends ChildTask<unknown> {
   #undoing: Promise<void> | undefined;
 
   constructor(parent: Parent, keys: { readonly key: string; readonly childKey: string }, placement: ChildPlacement) {
-    super(placement, parent.submitter);
+    super(placement, parent.submitter, parent.submitter.codec);
     this.#parent = parent;
     this.#keys = keys;
   }
@@ -266,7 +267,7 @@ class DurableChild extends ChildTask<unknown> {
   }
 
   override finished(options?: CallLimits): Promise<TaskStatus> {
-    return this.#parent.replay.expose(this.#awaitStatus(options));
+    return this.#parent.replay.expose(this.#awaitStatus(options).then((status) => this.#decode(status)));
   }
 
   override result(options?: CallLimits): Promise<unknown> {
@@ -277,7 +278,7 @@ class DurableChild extends ChildTask<unknown> {
   unwrap(status: TaskStatus): unknown {
     const { replay, log } = this.#parent;
     try {
-      return unwrapResult(this.taskId, status);
+      return unwrapResult(this.taskId, this.#decode(status));
     } catch (error) {
       replay.failures.add(error, [log.findFailure(this.childKey) ?? replay.order.lastDelivered]);
       const isOpen = status.error?.undoFailed === true && !this.joined && !replay.overOrHalted.aborted;
@@ -285,6 +286,10 @@ class DurableChild extends ChildTask<unknown> {
         replay.fail(new AttemptError(toFailure(toTaskError(error), 'never')));
       throw error;
     }
+  }
+
+  #decode(status: TaskStatus): TaskStatus {
+    return decodeResult(this.#parent.submitter.codec, status);
   }
 
   /** Undoes the failed child, if it has an `undo` and no `commit()` has followed its submit. */
@@ -322,7 +327,8 @@ class DurableChild extends ChildTask<unknown> {
     if (recorded !== undefined) return recorded;
     if (replay.over.aborted) return undefined;
     const { failure } = wanted;
-    if (failure !== undefined) return restoreStatus(failure, (await request(replay, () => this.describe())).status);
+    if (failure !== undefined)
+      return restoreStatus(failure, (await request(replay, () => this.readStoredReport())).status);
     const status = await this.#fetchStatus(wanted);
     if (status === undefined || replay.over.aborted) return undefined;
     const state = status.outcome === 'succeeded' ? 'succeeded' : 'failed';
@@ -365,7 +371,7 @@ class DurableChild extends ChildTask<unknown> {
     // Read the status at once instead of waiting if the parent is cancelled or has an overdue timer: a child that
     // finished before either must still be delivered first.
     const isUrgent = stop.aborted || (hasOverdueWait && !isRecorded);
-    let status = isUrgent ? await request(replay, async () => (await this.describe()).status) : undefined;
+    let status = isUrgent ? await request(replay, async () => (await this.readStoredReport()).status) : undefined;
     if (status === undefined && !stop.aborted) {
       status = await this.#wait(group, stop);
       // The cancellation ended the wait. Read the status once more: an earlier pass may have received it without a
@@ -380,7 +386,7 @@ class DurableChild extends ChildTask<unknown> {
   async #wait(group: object | undefined, stop: AbortSignal): Promise<TaskStatus | undefined> {
     const ended = deferred<TaskStatus | undefined>();
     const unsubscribe = onAbort(stop, () => ended.resolve(undefined));
-    super.finished().then(ended.resolve, ended.reject);
+    this.awaitStoredStatus().then(ended.resolve, ended.reject);
     const { replay, waits } = this.#parent;
     waits.add(this.taskId);
     return replay.suspender.wait({ taskId: this.taskId, group }, ended.promise).finally(() => {

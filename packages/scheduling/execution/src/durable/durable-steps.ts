@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { backoffMs, measureJson } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
+import type { ValueCodec } from '@reeve/base/values';
 import { type StepContext, StepFailedError, type StepOptions, type UndoContext } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RetryPolicy, StepTry, TaskError, TaskId } from '@reeve/tasks';
@@ -38,7 +39,7 @@ export interface DurableStepsOptions {
     readonly streams: AttemptStreams | undefined;
     readonly message: Pick<RunMessage, 'deferrals'>;
     readonly resuming?: Promise<void> | undefined;
-    warnIfEmptied(value: unknown, what: 'step result', root: string): void;
+    readonly codec: ValueCodec;
   };
 }
 
@@ -74,6 +75,12 @@ interface Tried {
   readonly turn?: Turn | undefined;
   /** What its function has returned, if the entry could not record that. */
   readonly unstored?: unknown;
+}
+
+interface UndoInput extends Pick<Tried, 'unstored'> {
+  /** A stored form. */
+  readonly result: unknown;
+  readonly stepKey?: string;
 }
 
 interface Thrown {
@@ -118,7 +125,7 @@ export class DurableSteps {
     if (settling !== undefined) await dropOnError(place, settling);
     await (place?.wait() ?? replay.place(call, replay.entries.find(name) ?? entry));
     this.#noteRecorded(call, entry);
-    if (entry.state === 'succeeded') return entry.value;
+    if (entry.state === 'succeeded') return this.#options.attempt.codec.decode(entry.value, 'result');
     const { code = 'step_failed', message = '' } = entry.error ?? {};
     if (code !== 'step_failed') throw misuse(code as MisuseCode, message);
     const error = toStepFailedError(entry);
@@ -159,7 +166,7 @@ export class DurableSteps {
       return entry.undoable ? undefined : suspender.work(() => entries.record({ ...entry, undoable: true }));
     // The step may have failed before it had an `undo`, and the handler has built on that failure since.
     if (entry.undoable !== true) return undefined;
-    const undoing = this.undo(entry, this.findUndo(entry.name) as Undo, { result: unstored ?? entry.value });
+    const undoing = this.undo(entry, this.findUndo(entry.name) as Undo, { result: entry.value, unstored });
     return undoing.then((undone) => this.requireUndone(undone, entry.name, entry.error));
   }
 
@@ -197,13 +204,14 @@ export class DurableSteps {
   async undo(
     done: JournalEntry,
     { run, policy }: Undo,
-    { result, stepKey = this.#toKey(done) }: { readonly result: unknown; readonly stepKey?: string },
+    { result, unstored, stepKey = this.#toKey(done) }: UndoInput,
   ): Promise<JournalEntry> {
     const { entries, journal } = this.#replay;
     const { name: undoes, generation } = done;
     const name = toUndoName(undoes);
     const fresh = { name, kind: 'step', state: 'pending', undoes, ...(generation && { generation }) } as const;
-    const call = async (step: StepContext) => void (await run(result, Object.assign(step, { stepKey }) as UndoContext));
+    const read = () => unstored ?? this.#options.attempt.codec.decode(result, 'result');
+    const call = async (step: StepContext) => void (await run(read(), Object.assign(step, { stepKey }) as UndoContext));
     const step = { run: call, policy, isCancellable: false, isUndoable: false, isAnnounced: true };
     const { entry } = await this.#complete(step, entries.find(name) ?? { ...fresh, startedAt: journal.now() });
     return entry.state === 'pending' ? new Promise(() => {}) : entry;
@@ -379,10 +387,13 @@ export class DurableSteps {
     const { stopError } = execution;
     const returned = end.kind === 'returned' && step.isUndoable ? end.value : undefined;
     // A step that was told to stop has no result: a streaming client returns partial output then. Only its undo gets that.
-    if (step.isCancellable && replay.isCancelled) return { entry: withUndoResult(entry, returned) };
+    if (step.isCancellable && replay.isCancelled) return { entry: withUndoResult(entry, returned, attempt.codec) };
     if (stopError?.code === 'timed_out') {
       const timeout = { thrown: toTimeoutError(stopError), step, execution, begun };
-      return { ...(await this.#recordFailure(withUndoResult(entry, returned), timeout)), unstored: returned };
+      return {
+        ...(await this.#recordFailure(withUndoResult(entry, returned, attempt.codec), timeout)),
+        unstored: returned,
+      };
     }
     if (stopError !== undefined || end.kind === 'abandoned') return { entry };
     if (end.kind === 'threw') return this.#recordFailure(entry, { thrown: end.error, step, execution, begun });
@@ -400,8 +411,7 @@ export class DurableSteps {
   /** @throws MisuseError */
   #recordSuccess(entry: JournalEntry, result: unknown, { execution, begun }: Pick<Thrown, 'execution' | 'begun'>) {
     const { name, failures, failedTries } = entry;
-    const warn = () => this.#options.attempt.warnIfEmptied(result, 'step result', `step(${quoteValue(name)})`);
-    const value = toStoredResult(name, result, warn);
+    const value = toStoredResult(name, result, this.#options.attempt.codec);
     const log = this.#takeLog(execution);
     const hasDetails = log !== undefined || begun.waitedMs !== undefined || failedTries !== undefined;
     return this.#recordFinal({
@@ -520,10 +530,10 @@ function toIdentity(entry: JournalEntry): Omit<JournalEntry, 'state'> {
   };
 }
 
-/** Keeps what a stopped step has returned for its undo, if that is small and JSON. */
-function withUndoResult(entry: JournalEntry, result: unknown): JournalEntry {
+/** Keeps what a stopped step has returned for its undo, if that is small and can be stored. */
+function withUndoResult(entry: JournalEntry, result: unknown, codec: ValueCodec): JournalEntry {
   try {
-    const value = toStoredResult(entry.name, result, () => {});
+    const value = toStoredResult(entry.name, result, codec);
     return value === undefined || measureJson(value) > LATE_RESULT_BYTES_MAX ? entry : { ...entry, value };
   } catch {
     return entry;

@@ -1,5 +1,6 @@
+import { copyArgument } from '@reeve/base';
 import type { Schema } from '@reeve/sdk/handlers';
-import { checkStored } from '@reeve/sdk/in-handler';
+import { checkPayload } from '@reeve/sdk/in-handler';
 
 /** Standard Schema has no access to the parts of a schema. These are the members that Zod and Valibot have for it. */
 interface Parts {
@@ -10,13 +11,13 @@ interface Parts {
 }
 
 /**
- * Applies as much of a schema as still accepts the input, for a task that began without a record of its payload. If one
+ * Applies as much of a schema as still accepts the input, for a task that has begun. If one
  * field now fails, such as a date that must be in the future, it stays as submitted, and the others still get their
  * defaults and conversions.
  */
 export async function applyAcceptedParts(schema: Schema, input: unknown): Promise<unknown> {
   const { shape, entries, def, clone } = schema as Parts;
-  const check = (part: Schema) => checkStored(part, structuredClone(input)).catch(() => undefined);
+  const check = (part: Schema) => checkPayload(part, copyArgument(input)).catch(() => undefined);
   const checked = await check(schema);
   if (checked?.ok === true) return checked.value;
   const fields = Object.entries(shape ?? entries ?? {}).filter(([, field]) => field?.['~standard'] !== undefined);

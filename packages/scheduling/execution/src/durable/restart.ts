@@ -1,6 +1,7 @@
 import { copyArgument } from '@reeve/base';
+import type { ValueCodec } from '@reeve/base/values';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
-import { encodeValue, failed } from '../attempt/attempt-result.ts';
+import { failed, serializeValue } from '../attempt/attempt-result.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
@@ -21,8 +22,13 @@ class RestartToken {
 
 /** Implements `context.restart()` for one attempt. A restart takes effect only if the handler returns it. */
 export class Restart {
+  readonly #codec: ValueCodec;
   #isCalled = false;
   #json: string | undefined;
+
+  constructor(codec: ValueCodec) {
+    this.#codec = codec;
+  }
 
   createToken(payload: unknown): unknown {
     this.#isCalled = true;
@@ -39,10 +45,14 @@ export class Restart {
       if (this.#isCalled) throw new AttemptError(failed('restart_refused', NOT_RETURNED, 'never'));
       return false;
     }
-    const encoded = encodeValue(returned.payload ?? null, { bytesMax: VALUE_BYTES_MAX, what: 'payload' });
+    const encoded = serializeValue(returned.payload ?? null, {
+      bytesMax: VALUE_BYTES_MAX,
+      what: 'payload',
+      codec: this.#codec,
+    });
     if (encoded.kind === 'failed') throw toInvalidPayload(encoded.error.message);
     const json = encoded.json ?? 'null';
-    await validate(JSON.parse(json)).catch((error: unknown) => {
+    await validate(this.#codec.decode(JSON.parse(json), 'payload')).catch((error: unknown) => {
       throw error instanceof AttemptError ? toInvalidPayload(error.failure.error.message) : error;
     });
     this.#json = json;

@@ -1,3 +1,4 @@
+import type { ValueCodec } from '@reeve/base/values';
 import type { SignalWaitOptions } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
@@ -20,7 +21,7 @@ interface Wait<T> {
 type WaitMembers = Record<'sleep' | 'sleepUntil' | 'waitForSignal', (...args: never[]) => Promise<unknown>>;
 
 /** The members of a durable handler's context that wait. */
-export function createWaitMembers(replay: Replay): WaitMembers {
+export function createWaitMembers(replay: Replay, codec: ValueCodec): WaitMembers {
   const sleep = (name: string, example: string, toNewRequest: () => WaitRequest) => {
     const toRequest = (begun: JournalEntry | undefined) => (begun ? { name, durationMs: undefined } : toNewRequest());
     const promise = wait(replay, { name, example, toRequest, toValue: () => void replay.sleeps.delete(name) });
@@ -58,7 +59,7 @@ export function createWaitMembers(replay: Replay): WaitMembers {
             replay.warn(
               `The wait ${quoteValue(name)} has taken a signal after the handler had moved on. ${RACE_ADVICE}`,
             );
-          return { name: signal.name, payload: signal.payload };
+          return { name: signal.name, payload: codec.decode(signal.payload, 'signal.payload') };
         },
       }),
   };

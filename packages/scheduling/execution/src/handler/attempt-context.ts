@@ -6,10 +6,8 @@ import type { AttemptStreams } from '../streams/attempt-streams.ts';
 interface ContextSource extends Pick<RunContext, 'handler' | 'logger' | 'save' | 'progress' | 'log'> {
   readonly message: RunMessage;
   readonly handlerSignal: AbortSignal;
-  readonly payload: unknown;
   readonly children: { readonly submit: SubmitChild };
   openStreams(): AttemptStreams;
-  warnIfEmptied(value: unknown, what: 'state'): void;
 }
 
 /**
@@ -29,7 +27,8 @@ export class AttemptContext implements MiddlewareContext, RunContext {
   declare readonly logger: TaskLogger;
   readonly taskId: RunContext['taskId'];
   readonly handler: string;
-  readonly payload: unknown;
+  /** Like `saved`, it is set before the handler or its middleware runs. */
+  payload: unknown;
   readonly queue: string;
   readonly tags: RunContext['tags'];
   readonly submittedAt: number;
@@ -41,15 +40,12 @@ export class AttemptContext implements MiddlewareContext, RunContext {
   readonly schedule: RunContext['schedule'];
   readonly shard: RunContext['shard'];
   readonly devices: RunContext['devices'];
-  readonly saved: unknown;
+  saved: unknown;
   readonly save: RunContext['save'] = (state) => this.#attempt.save(state);
   readonly progress: RunContext['progress'] = (fraction, note) => this.#attempt.progress(fraction, note);
   readonly log: RunContext['log'] = (...values) => this.#attempt.log(...values);
   readonly stream: RunContext['stream'] = (name) => this.#attempt.openStreams().open(name);
-  readonly publish: RunContext['publish'] = (state) => {
-    this.#attempt.warnIfEmptied(state, 'state');
-    this.#attempt.openStreams().publish(state);
-  };
+  readonly publish: RunContext['publish'] = (state) => this.#attempt.openStreams().publish(state);
   readonly submit = ((...args: Parameters<SubmitChild>) => this.#attempt.children.submit(...args)) as SubmitChild;
   readonly #attempt: ContextSource;
 
@@ -58,7 +54,6 @@ export class AttemptContext implements MiddlewareContext, RunContext {
     this.#attempt = attempt;
     this.taskId = message.taskId;
     this.handler = attempt.handler;
-    this.payload = attempt.payload;
     this.queue = message.queue;
     // A copy, because children inherit the original.
     this.tags = { ...message.tags };
@@ -71,7 +66,6 @@ export class AttemptContext implements MiddlewareContext, RunContext {
     this.schedule = message.schedule;
     this.shard = message.shard;
     this.devices = message.devices;
-    this.saved = message.saved;
     Object.defineProperty(this, 'signal', AttemptContext.#SIGNAL);
     Object.defineProperty(this, 'logger', AttemptContext.#LOGGER);
   }

@@ -1,4 +1,5 @@
 import { onAbort } from '@reeve/base/signals';
+import type { ValueCodec } from '@reeve/base/values';
 import {
   type ChildAnswer,
   type ChildMark,
@@ -6,18 +7,18 @@ import {
   type ChildPlacement,
   type ChildRequest,
   checkedName,
+  encodePayload,
   invalid,
   mergeDefaults,
   ReeveError,
   requireName,
   type SubmitChild,
   type TaskHandle,
-  warnIfEmptied,
 } from '@reeve/sdk/in-handler';
 import { submitTraced, tracing } from '@reeve/sdk/tracing';
 import type { TaskStatus } from '@reeve/tasks';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
-import { encodeValue } from '../attempt/attempt-result.ts';
+import { serializeValue } from '../attempt/attempt-result.ts';
 import { type CallLimits, withCallLimits } from './call-limits.ts';
 import { awaitCancellationNotice } from './cancellation-notice.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
@@ -25,6 +26,7 @@ import { type ChildCalls, ChildTask } from './child-task.ts';
 export interface SubmittingAttempt {
   readonly signal: AbortSignal;
   readonly ended: boolean;
+  readonly codec: ValueCodec;
 }
 
 export type SubmittedHandler = Parameters<typeof checkedName>[0] | string;
@@ -57,6 +59,7 @@ interface Closing {
 
 /** Implements `context.submit` by sending requests to the worker. */
 export class ChildSubmitter implements ChildCalls {
+  readonly codec: ValueCodec;
   readonly #attempt: SubmittingAttempt;
   readonly #ask: Ask;
   /** Calls that await a reply. After the handler has ended, they never settle for it. */
@@ -68,6 +71,7 @@ export class ChildSubmitter implements ChildCalls {
 
   constructor(attempt: SubmittingAttempt, ask: Ask) {
     this.#attempt = attempt;
+    this.codec = attempt.codec;
     this.#ask = ask;
     onAbort(attempt.signal, () => this.#abortPending());
   }
@@ -83,7 +87,7 @@ export class ChildSubmitter implements ChildCalls {
       this.#submitsInFlight += 1;
       placing.then(
         (placement) => {
-          if (this.#closing === undefined) resolve(new ChildTask(placement, this.#plainCalls));
+          if (this.#closing === undefined) resolve(new ChildTask(placement, this.#plainCalls, this.codec));
           this.#endSubmit();
         },
         (error: unknown) => {
@@ -135,9 +139,11 @@ export class ChildSubmitter implements ChildCalls {
     const mark = given.id === undefined ? this.#nextMark(childKey) : undefined;
     const name = typeof handler === 'string' ? handler : requireName(handler);
     const merged = typeof handler === 'string' ? given : mergeDefaults(handler, given);
-    warnIfEmptied(payload, { what: 'payload', of: 'handler', name });
     const copied = Object.keys(merged).length === 0 ? {} : (copyAsJson(stringifyNonFinite(merged)) as object);
-    const task = Object.assign(copied, { handler: name, payload: copyAsJson(payload) });
+    const task = Object.assign(copied, {
+      handler: name,
+      payload: copyAsJson(encodePayload(this.codec, { handler: name, payload })),
+    });
     const send = () =>
       this.#sendSubmit({ do: 'submit', task, mark, attached, ...(mark === undefined && { childKey }) }, signal);
     return typeof handler === 'string' ? send() : checkedName(handler, payload).then(send);
@@ -206,10 +212,7 @@ function stringifyNonFinite(options: object): object {
 
 /** Copies a value through JSON, because the handler may mutate it. @throws ReeveError `invalid_task` */
 function copyAsJson(value: unknown): unknown {
-  if (typeof value === 'function' || typeof value === 'symbol') {
-    throw invalid(`The payload must be JSON-serializable; got a ${typeof value}`);
-  }
-  const encoded = encodeValue(value, { bytesMax: VALUE_BYTES_MAX, what: 'payload' });
+  const encoded = serializeValue(value, { bytesMax: VALUE_BYTES_MAX, what: 'payload' });
   if (encoded.kind === 'failed') throw invalid(encoded.error.message);
   return JSON.parse(encoded.json ?? 'null') as unknown;
 }

@@ -1,8 +1,11 @@
+import type { ValueCodec } from '@reeve/base/values';
 import {
   CANCEL_OPTIONS,
   type CancelOptions,
   type ChildPlacement,
   type ChildRequest,
+  decodeReport,
+  decodeResult,
   RETRY_OPTIONS,
   type RetryOptions,
   requireText,
@@ -28,11 +31,13 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
   readonly #worker: ChildCalls;
+  readonly #codec: ValueCodec;
   /** Shared by all callers, so that repeated calls cause one request. */
   #finishing: Promise<unknown> | undefined;
   #followsSubmit: boolean;
 
-  constructor({ taskId, how }: ChildPlacement, worker: ChildCalls) {
+  constructor({ taskId, how }: ChildPlacement, worker: ChildCalls, codec: ValueCodec) {
+    this.#codec = codec;
     this.taskId = taskId;
     this.joined = how === 'joined';
     this.#worker = worker;
@@ -43,13 +48,21 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async describe(options?: CallLimits): Promise<TaskReport> {
+    return decodeReport(this.#codec, await this.readStoredReport(options));
+  }
+
+  protected async readStoredReport(options?: CallLimits): Promise<TaskReport> {
     return (await this.#worker.call(
       { do: 'describe', taskId: this.taskId },
       takeOptions(options, 'child.describe()'),
     )) as TaskReport;
   }
 
-  async finished(options?: CallLimits): Promise<TaskStatus> {
+  finished(options?: CallLimits): Promise<TaskStatus> {
+    return this.awaitStoredStatus(options).then((status) => decodeResult(this.#codec, status));
+  }
+
+  protected async awaitStoredStatus(options?: CallLimits): Promise<TaskStatus> {
     const endWait = waitForTask();
     try {
       return (await withCallLimits(
@@ -63,7 +76,9 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   result(options?: CallLimits): Promise<Result> {
-    return this.finished(options).then((status) => unwrapResult(this.taskId, status) as Result);
+    return this.awaitStoredStatus(options).then(
+      (status) => unwrapResult(this.taskId, decodeResult(this.#codec, status)) as Result,
+    );
   }
 
   async cancel(given?: CancelOptions): Promise<void> {

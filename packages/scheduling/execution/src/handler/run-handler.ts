@@ -1,5 +1,6 @@
+import { copyArgument, messageOf } from '@reeve/base';
 import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve/sdk/handlers';
-import { checkStored, isDurable } from '@reeve/sdk/in-handler';
+import { isDurable, listNewParts, NEVER_STORED } from '@reeve/sdk/in-handler';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
 import { FALLBACK_HANDLER } from '@reeve/tasks/task';
 import {
@@ -11,8 +12,8 @@ import {
 } from '../attempt/attempt-result.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
 import { AttemptError } from './failed-attempt.ts';
-import { resolvePlainPayload } from './kept-payload.ts';
 import { runMiddleware } from './middleware.ts';
+import { parsePayload, resolvePlainPayload } from './parse-payload.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
 /** A handler together with the parts of its worker definition that apply to each attempt. */
@@ -48,15 +49,22 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
       ),
     );
   }
-  if (!isDurable(handler)) attempt.startTimeout();
   attempt.onFailure = handler.onFailure;
+  const { context, codec } = attempt;
+  try {
+    context.payload = codec.decode(work.payload, 'payload');
+    context.saved = codec.decode(attempt.message.saved, 'saved');
+  } catch (error) {
+    return attempt.end(failed('payload_invalid', messageOf(error), 'never'));
+  }
+  if (!isDurable(handler)) attempt.startTimeout();
   if (attempt.message.hasStreams === true && !isDurable(handler)) attempt.openStreams();
   const { middleware = NO_MIDDLEWARE } = handler;
   const isPlain = handler.payload === undefined && handler.result === undefined && middleware.length === 0;
-  const validated = () => runValidated(handler, work.payload, attempt);
+  const validated = () => runValidated(handler, attempt);
   const run = () => {
     if (isDurable(handler)) attempt.endWith(runDurable(handler, attempt), toSuccess);
-    else if (isPlain) runPlain(handler, work.payload, attempt);
+    else if (isPlain) runPlain(handler, context.payload, attempt);
     else attempt.endWith(runMiddleware(middleware, attempt.context, validated), toSuccess);
   };
   const api = tracing();
@@ -92,9 +100,8 @@ function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): 
   }
 }
 
-async function runValidated(handler: Handler, payload: unknown, attempt: RunningAttempt): Promise<unknown> {
-  const parse = () => parsePayload(handler, payload);
-  const input = await resolvePlainPayload(attempt, { schema: handler.payload, parse });
+async function runValidated(handler: Handler, attempt: RunningAttempt): Promise<unknown> {
+  const input = await resolvePlainPayload(attempt, handler.payload);
   return parseResult(handler, await handler.run(input, attempt.context));
 }
 
@@ -102,10 +109,10 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
   durableModule ??= await import('../durable/durable-attempt.ts');
   const durable = await durableModule.DurableAttempt.load(attempt, handler);
   const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, attempt.context, async () => {
-    const payload = await durable.resolvePayload(handler.payload, () => parsePayload(handler, attempt.payload));
+    const payload = await durable.resolvePayload(handler.payload);
     if (durable.isSuspended) return undefined;
     const value = await durable.replay(() => handler.run(payload, attempt.context));
-    if (durable.isSuspended || (await durable.restart.accept(value, (next) => parsePayload(handler, next))))
+    if (durable.isSuspended || (await durable.restart.accept(value, (next) => parsePayload(handler.payload, next))))
       return undefined;
     return parseResult(handler, value);
   });
@@ -117,16 +124,16 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
   return result;
 }
 
-async function parsePayload(handler: Handler, payload: unknown): Promise<unknown> {
-  const input = await checkStored(handler.payload, payload);
-  if (!input.ok) throw new AttemptError(failed('payload_invalid', `Invalid payload: ${input.message}`, 'never'));
-  return input.value;
-}
-
-async function parseResult(handler: Handler, result: unknown): Promise<unknown> {
-  const output = await check(handler.result, result);
+/** Returns the result without the fields that its schema removes. */
+async function parseResult({ result: schema }: Handler, result: unknown): Promise<unknown> {
+  if (schema === undefined) return result;
+  // A schema may change its input in place.
+  const output = await check(schema, copyArgument(result));
   if (!output.ok) throw new AttemptError(failed('result_invalid', `Invalid result: ${output.message}`, 'policy'));
-  return output.value;
+  const [part] = listNewParts(output.value, result, 'result');
+  if (part === undefined) return output.value;
+  const message = `The result schema adds or changes ${part.path.slice(0, 200)}. ${NEVER_STORED} Convert the value in the handler.`;
+  throw new AttemptError(failed('result_invalid', message, 'never'));
 }
 
 function toSuccess(result: unknown): AttemptResult {

@@ -1,10 +1,11 @@
 import { format } from 'node:util';
 import { type Deferred, deferred, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import { APPLICATION_VALUES, type ValueCodec } from '@reeve/base/values';
 import type { EndWait } from '@reeve/sdk/current-task';
 import type { FailedAttempt, TaskLogger } from '@reeve/sdk/handlers';
-import { quoteValue, warnIfEmptied, warnOnce } from '@reeve/sdk/in-handler';
-import type { RecordedPayload, ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
+import { quoteValue, warnOnce } from '@reeve/sdk/in-handler';
+import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
 import { DEFERRALS_MAX } from '@reeve/tasks/retry';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
@@ -43,6 +44,8 @@ export interface AttemptHost {
   readonly graceMs: number;
   /** Whether the attempt has a process to itself, which it cannot lend to others while it is idle. */
   readonly isIsolated: boolean;
+  /** Default: the handler is application code in this process. */
+  readonly codec?: ValueCodec;
   readonly send: (message: HandlerMessage) => void;
   writeWorkerLog(record: LogRecord): void;
   /** Called when a durable handler, or this step of it, has ignored its abort signal and is left running. */
@@ -86,6 +89,8 @@ export class RunningAttempt {
   readonly startedAt = Date.now();
   readonly taskId: TaskId;
   readonly context: AttemptContext;
+  /** Converts every value that passes between the handler and its worker. */
+  readonly codec: ValueCodec;
   /** Called when the attempt is aborted or times out. */
   onAbort: ((error: TaskError) => void) | undefined;
   /** Called with the result before the worker receives it. */
@@ -126,13 +131,12 @@ export class RunningAttempt {
   #waits = 0;
   #isBlocked = false;
   #resuming: Deferred<void> | undefined;
-  #buildPayloadRecord: (() => RecordedPayload) | undefined;
-  #payloadRecorded: Promise<void> | undefined;
 
   constructor(message: RunMessage, host: AttemptHost) {
     this.message = message;
     this.taskId = message.taskId;
     this.host = host;
+    this.codec = host.codec ?? APPLICATION_VALUES;
     this.#send = host.send;
     this.context = new AttemptContext(this);
   }
@@ -142,6 +146,7 @@ export class RunningAttempt {
     return work.kind === 'handler' ? work.handler : '';
   }
 
+  /** The stored form. */
   get payload(): unknown {
     const { work } = this.message;
     return work.kind === 'handler' ? work.payload : undefined;
@@ -164,28 +169,7 @@ export class RunningAttempt {
   }
 
   save(state: unknown): Promise<void> {
-    this.warnIfEmptied(state, 'state');
     return this.isAborted ? this.#stateSaver.refuse() : this.#stateSaver.save(state);
-  }
-
-  /** Records the payload of a plain handler that has not started, so a slow write does not count towards its timeout. */
-  async recordPayload(record: RecordedPayload): Promise<void> {
-    const remainingMs = Math.max(0, this.message.timeoutMs - this.ranMs);
-    this.stopTimeout();
-    await this.#stateSaver.savePayload(record).finally(() => this.startTimeout(remainingMs));
-    if (this.#abortError !== undefined) throw new AttemptError(toFailure(this.#abortError));
-  }
-
-  /** Records the payload of a plain handler only if this attempt is aborted, or fails and may be retried. */
-  deferPayloadRecord(build: () => RecordedPayload): void {
-    this.#buildPayloadRecord = build;
-  }
-
-  #writeDeferredPayload(): void {
-    const record = this.#buildPayloadRecord?.();
-    this.#buildPayloadRecord = undefined;
-    // Without the record, the next attempt only validates the payload again.
-    if (record !== undefined) this.#payloadRecorded = this.#stateSaver.savePayload(record).catch(() => {});
   }
 
   progress(fraction: number, note?: string): void {
@@ -200,19 +184,13 @@ export class RunningAttempt {
     this.#progress.report(fraction, note);
   }
 
-  /** The log of this attempt gets the warning too, because a process warning is easy to miss in a worker. */
-  warnIfEmptied(value: unknown, what: 'result' | 'step result' | 'state', root?: string): void {
-    const warning = warnIfEmptied(value, { what, of: 'handler', name: this.handler, root });
-    if (warning !== undefined) this.log(`Warning: ${warning}`);
-  }
-
   log(...values: readonly unknown[]): void {
     if (!this.ended) this.output.write('log', `${format(...values)}\n`);
   }
 
   openStreams(): AttemptStreams {
     if (this.streams !== undefined) return this.streams;
-    this.streams = new AttemptStreams(this.message.n, this.#send, this.durableScope);
+    this.streams = new AttemptStreams(this.message.n, this.#send, { durable: this.durableScope, codec: this.codec });
     if (this.ended) this.streams.close();
     else this.streams.begin();
     return this.streams;
@@ -239,7 +217,7 @@ export class RunningAttempt {
   }
 
   get #stateSaver(): StateSaver {
-    this.#saver ??= new StateSaver(this.message, this.#send);
+    this.#saver ??= new StateSaver(this.message.n, this.#send, this.codec);
     return this.#saver;
   }
 
@@ -328,20 +306,11 @@ export class RunningAttempt {
     this.complete({ ...failure, error: { ...failure.error, message: failure.error.message + note } });
   }
 
-  /** Ends the attempt with the handler's own result, once its children, its streams and the record of its payload are stored. */
+  /** Ends the attempt with the handler's own result, once its children and its streams are stored. */
   complete(result: AttemptResult): void {
     this.hasReturned = true;
     this.onReturn?.();
     if (this.#children?.isSubmitting === true && !this.isAborted) return this.#completeAfterSubmits(result);
-    if (result.kind === 'failed' && !this.ended && mayBeRetried(result, this.message)) this.#writeDeferredPayload();
-    const recorded = this.#payloadRecorded;
-    if (recorded !== undefined) {
-      this.#payloadRecorded = undefined;
-      this.#continuation = undefined;
-      this.stopTimeout();
-      return void recorded.then(() => this.complete(result));
-    }
-    if (result.kind === 'succeeded') this.warnIfEmptied(result.result, 'result');
     if (this.streams === undefined || this.ended) return this.end(result);
     this.#continuation = undefined;
     this.streams.close();
@@ -388,7 +357,7 @@ export class RunningAttempt {
   stop(reason: AbortReason): void {
     if (reason === 'session_lost') {
       this.#stateSaver.close();
-      this.streams ??= new AttemptStreams(this.message.n, this.#send, undefined);
+      this.streams ??= new AttemptStreams(this.message.n, this.#send, { codec: this.codec });
       this.streams.abandon();
     }
     this.#abort(abortError(reason));
@@ -437,7 +406,6 @@ export class RunningAttempt {
   #abort(error: TaskError): void {
     if (this.ended || this.#abortError !== undefined) return;
     this.#abortError = error;
-    if (error.code !== 'cancelled') this.#writeDeferredPayload();
     this.onAbort?.(error);
     this.#controller.abort(toAbortReason(error));
     this.#resuming?.resolve();
@@ -451,10 +419,6 @@ export class RunningAttempt {
     if (this.ended || level === 'trace' || level === 'debug') return;
     this.output.write('log', `${JSON.stringify({ level, msg: message, ...fields })}\n`);
   }
-}
-
-function mayBeRetried({ retry }: Failure, { retriesLeft = 0 }: RunMessage): boolean {
-  return retry === 'later' || (retry !== 'never' && retriesLeft > 0);
 }
 
 /** The distinct names of the handlers that these attempts run. */

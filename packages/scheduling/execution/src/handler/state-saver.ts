@@ -1,12 +1,12 @@
 import { CodedError } from '@reeve/base';
-import type { RecordedPayload } from '@reeve/tasks';
+import type { ValueCodec } from '@reeve/base/values';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
-import { encodeValue } from '../attempt/attempt-result.ts';
-import type { HandlerMessage, RunMessage, SaveAnswer } from '../attempt/messages.ts';
+import { serializeValue } from '../attempt/attempt-result.ts';
+import type { HandlerMessage, SaveAnswer } from '../attempt/messages.ts';
 
 interface SaveFacts {
   /**
-   * `state_invalid`: not JSON-serializable, or too large. `aborted`: the attempt's signal has fired. `attempt_over`: the
+   * `state_invalid`: the codec refuses it, or it is too large. `aborted`: the attempt's signal has fired. `attempt_over`: the
    * attempt no longer owns the task.
    */
   readonly code: 'state_invalid' | 'aborted' | 'attempt_over';
@@ -31,25 +31,23 @@ export class StateSaver {
   readonly #send: (message: HandlerMessage) => void;
   #current: PendingSave | undefined;
   #next: PendingSave | undefined;
-  /** The last state that was written. */
-  #saved: unknown;
-  #payload: RecordedPayload | undefined;
+  readonly #codec: ValueCodec;
   #isClosed = false;
 
-  constructor({ n, saved }: Pick<RunMessage, 'n' | 'saved'>, send: (message: HandlerMessage) => void) {
+  constructor(n: number, send: (message: HandlerMessage) => void, codec: ValueCodec) {
     this.#n = n;
-    this.#saved = saved;
+    this.#codec = codec;
     this.#send = send;
   }
 
   /** Resolves when this state or a later one is written. */
   save(value: unknown): Promise<void> {
-    const encoded = encodeValue(value ?? null, { bytesMax: VALUE_BYTES_MAX, what: 'state' });
+    const encoded = serializeValue(value, { bytesMax: VALUE_BYTES_MAX, what: 'state', codec: this.#codec });
     if (encoded.kind === 'failed') {
       return Promise.reject(new SaveError({ code: 'state_invalid' }, encoded.error.message));
     }
     // A copy, because the handler may mutate its object.
-    return this.#enqueue(JSON.parse(encoded.json ?? 'null'));
+    return this.#enqueue(encoded.json && JSON.parse(encoded.json));
   }
 
   /** Rejects a save of an aborted attempt. An interrupted call may have returned partial output, which the state would skip. */
@@ -58,13 +56,6 @@ export class StateSaver {
     const refused = Promise.reject(this.#isClosed ? attemptOver() : new SaveError({ code: 'aborted' }, message));
     refused.catch(() => {});
     return refused;
-  }
-
-  /** Adds the record of the payload to the checkpoint, and keeps its state. */
-  savePayload(payload: RecordedPayload): Promise<void> {
-    this.#payload = payload;
-    const pending = this.#next ?? this.#current;
-    return this.#enqueue(pending === undefined ? this.#saved : pending.state);
   }
 
   #enqueue(state: unknown): Promise<void> {
@@ -81,7 +72,6 @@ export class StateSaver {
 
   onReply(answer: SaveAnswer): void {
     if (answer === 'taken') return this.close();
-    if (answer === 'saved') this.#saved = this.#current?.state;
     for (const { resolve, reject } of this.#current?.callers ?? []) {
       if (answer === 'saved') resolve();
       else reject(new SaveError({ code: 'state_invalid' }, answer.refused));
@@ -103,7 +93,7 @@ export class StateSaver {
 
   #write(saving: PendingSave): void {
     this.#current = saving;
-    this.#send({ kind: 'save', n: this.#n, state: saving.state, payload: this.#payload });
+    this.#send({ kind: 'save', n: this.#n, state: saving.state });
   }
 }
 

@@ -74,8 +74,6 @@ export type Call = { readonly id: number } & (
   /** Each item is the id of a call with `inAll`, or a child. An item of a race may have been in an earlier race. */
   | { readonly do: 'all' | 'race'; readonly items: readonly (number | string)[] }
   | { readonly do: 'write'; readonly write: Write }
-  /** The worker has accepted the payload. Later attempts get `changes` back, which only the worker interprets. */
-  | { readonly do: 'payload'; readonly changes?: unknown }
   /** `during`: the call that was still open, and whose answer the handler no longer needs. */
   | { readonly do: 'end'; readonly end: FunctionEnd; readonly during?: number | undefined }
   | { readonly do: 'restart'; readonly payload?: unknown }

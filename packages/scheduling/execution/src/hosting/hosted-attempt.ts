@@ -1,12 +1,14 @@
 import { createHash } from 'node:crypto';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import { STORED_FORMS } from '@reeve/base/values';
 import { findFinalFailure } from '@reeve/run-log';
 import { durableHandler } from '@reeve/sdk/handlers';
 import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
-import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { PAYLOAD_ENTRY, parseChildEntryName, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
 import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
+import { RESERVED_PREFIX } from '../durable/arguments.ts';
 import { handBack } from '../durable/hand-back.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Replay } from '../durable/replay.ts';
@@ -16,7 +18,6 @@ import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
 import { writeToWorkerLog } from '../handler/task-logger.ts';
 import { serveRequest } from '../pool/serve-request.ts';
-import { findAcceptedPayload, recordAcceptedPayload } from './accepted-payload.ts';
 import {
   type CallAnswer,
   type ExchangeAnswer,
@@ -83,6 +84,7 @@ export class HostedAttempt implements ExchangeHost {
     const attempt: RunningAttempt = new RunningAttempt(toRunMessage(spec, 0), {
       graceMs,
       isIsolated: false,
+      codec: STORED_FORMS,
       send: (message) => serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
       writeWorkerLog: (record) => writeToWorkerLog(logger, record),
       // Nothing to do: the code runs on the HTTP worker, which reports `hung` itself.
@@ -99,7 +101,6 @@ export class HostedAttempt implements ExchangeHost {
       tries: this.#tries,
       onAnswer: onChange,
       onMisuse,
-      onPayload: (changes) => recordAcceptedPayload(this.#replay as Replay, changes),
       onUnreadable: (subject, reader) => this.#handBack(toUnreadableChange(subject), reader),
       onGivenUp: () => StepExecution.findCaller(this.#replay as Replay)?.discard(),
       onAdopt: () => this.#continueTimeout(),
@@ -232,7 +233,7 @@ export class HostedAttempt implements ExchangeHost {
     if (this.#start !== undefined || this.#isClosed) return;
     this.#count(replay.entries.all);
     const undoing = findFinalFailure(replay.entries.all) && { isUndoing: true };
-    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...findAcceptedPayload(replay), ...undoing } };
+    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...describeStart(replay), ...undoing } };
     this.#loaded.resolve();
     this.#options.onChange();
   }
@@ -260,6 +261,14 @@ export class HostedAttempt implements ExchangeHost {
     // suspend the task and lose the try's result.
     return this.#tries.isBegun(tryId) ? Promise.resolve({ kind: 'done' }) : granted;
   }
+}
+
+/** Release 1.3 has recorded the `changes` that a Python worker made to the payload, which only that worker interprets. */
+function describeStart({ entries }: Replay): { hasBegun: boolean; payload?: { changes: unknown } } {
+  const accepted = entries.find(PAYLOAD_ENTRY)?.value as { readonly changes?: unknown } | undefined;
+  if (accepted !== undefined) return { hasBegun: true, payload: { changes: accepted.changes } };
+  const isWork = (name: string) => !name.startsWith(RESERVED_PREFIX) || parseChildEntryName(name) !== undefined;
+  return { hasBegun: entries.all.some(({ name }) => isWork(name)) };
 }
 
 /** The outcomes that any replay receives unchanged, so that the worker need not wait for them. */

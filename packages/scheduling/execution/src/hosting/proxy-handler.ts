@@ -12,7 +12,7 @@ import { type RemoteTries, toTryId } from './remote-tries.ts';
 
 const MESSAGE_MAX = 4_096;
 
-type OpenCall = Exclude<Call, { readonly do: 'write' | 'payload' | 'end' | 'restart' }>;
+type OpenCall = Exclude<Call, { readonly do: 'write' | 'end' | 'restart' }>;
 
 export interface ProxyHandlerOptions {
   readonly attempt: RunningAttempt;
@@ -20,7 +20,6 @@ export interface ProxyHandlerOptions {
   readonly onAnswer: () => void;
   /** Ends the pass with an error that the handler cannot catch. */
   readonly onMisuse: (error: MisuseError) => void;
-  readonly onPayload: (changes: unknown) => Promise<void>;
   /** Leaves the task to other code, because the handler or an undo cannot read a recorded value. */
   readonly onUnreadable: (subject: string, reader: 'handler' | 'undo') => void;
   /** Called inside a step whose function has been running since another console began it. */
@@ -84,7 +83,6 @@ export class ProxyHandler {
         if (call.do === 'end') return this.#end(call.end);
         if (call.do === 'restart') return context.restart(call.payload);
         if (call.do === 'write') this.#write(call.write);
-        else if (call.do === 'payload') await this.#options.onPayload(call.changes);
         else if ('inAll' in call && call.inAll === true) this.#inAll.set(call.id, call);
         else await this.#answer(context, call);
       }

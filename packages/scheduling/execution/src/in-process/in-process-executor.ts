@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { RECORD_BYTES_MAX, SerializedValue, type TaskError } from '@reeve/tasks';
-import { type AttemptResult, encodeValue, toFailure } from '../attempt/attempt-result.ts';
+import { type AttemptResult, serializeValue, toFailure } from '../attempt/attempt-result.ts';
 import { type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import { trackCurrentAttempt } from '../handler/current-attempt.ts';
@@ -185,7 +185,10 @@ export class InProcessExecutor implements Executor {
     if (this.#abandoned.size > 0 && this.#abandoned.has(spec)) this.#countAbandoned(spec, 1);
     if (this.#attempts.size === 0) this.#stalls.stop();
     const adjusted = adjustResult?.(result) ?? result;
-    const encoded = adjusted.kind === 'failed' ? adjusted : encodeValue(adjusted.result, { bytesMax, what: 'result' });
+    const encoded =
+      adjusted.kind === 'failed'
+        ? adjusted
+        : serializeValue(adjusted.result, { bytesMax, what: 'result', codec: attempt.codec });
     if (encoded.kind === 'failed') {
       attempt.reportFailure(encoded);
       return this.#host.finished(spec, { startedAt, ...encoded });

@@ -18,10 +18,9 @@ export function serveRequest(
   else if (message.kind === 'stream') requests.stream(spec, message.write);
   else if (message.kind === 'flush')
     void requests.flush(spec).then((failure) => reply({ kind: 'flushed', n, failure }));
-  else if (message.kind === 'save') {
-    if (spec.checkpoint !== undefined) spec.checkpoint.payload ??= message.payload;
+  else if (message.kind === 'save')
     void requests.save(spec, message.state).then((answer) => reply({ kind: 'saved', n, answer }));
-  } else if (message.kind === 'journal') {
+  else if (message.kind === 'journal') {
     const { call, request } = message;
     void requests.journal(spec, request).then((answer) => reply({ kind: 'journal', n, call, answer }));
   } else {

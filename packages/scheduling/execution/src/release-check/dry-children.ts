@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { toPlainJson } from '@reeve/base/values';
 import { childId } from '@reeve/sdk/child-id';
 import type { ChildActivity, ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
 import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
@@ -113,9 +114,10 @@ function findChange(spec: TaskSpec, task: Submit['task']): ChangedChild['what'] 
   // A debounced submit and a restart replace the payload.
   if (spec.unique !== undefined || 'restarted' in spec) return undefined;
   const { payload = null, payloadBlob } = work;
-  const isSame =
+  const isSame = (given: unknown) =>
     payloadBlob === undefined
-      ? isDeepStrictEqual(JSON.parse(JSON.stringify(payload)), JSON.parse(JSON.stringify(task.payload ?? null)))
-      : payload !== null || payloadBlob.sha256 === hash('sha256', JSON.stringify(task.payload ?? null));
-  return isSame ? undefined : 'payload';
+      ? isDeepStrictEqual(JSON.parse(JSON.stringify(payload)), JSON.parse(JSON.stringify(given)))
+      : payload !== null || payloadBlob.sha256 === hash('sha256', JSON.stringify(given));
+  // Releases before 2.0 stored a `Date` as its text, and left out an undefined property.
+  return isSame(task.payload ?? null) || isSame(toPlainJson(task.payload ?? null)) ? undefined : 'payload';
 }

@@ -1,6 +1,7 @@
 import { messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { checkStored, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { decodeValue } from '@reeve/base/values';
+import { checkPayload, toAttemptOptions } from '@reeve/sdk/in-handler';
 import { applyHandlerDefaults, FALLBACK_HANDLER, retriesLeft, type TaskSpec } from '@reeve/tasks';
 import type { RunMessage } from '../attempt/messages.ts';
 import type { HostedHandler } from '../handler/run-handler.ts';
@@ -61,7 +62,8 @@ export class TaskChecker {
    */
   async #checkPayload(handler: HostedHandler, spec: TaskSpec): Promise<Verdict> {
     if (spec.repeat === 'once') return toVerdict('would_fail', 'would fail: a durable handler cannot run at most once');
-    const checking = checkStored(handler.payload, toHandlerWork(spec).payload).then(
+    const parse = async () => checkPayload(handler.payload, decodeValue(toHandlerWork(spec).payload, 'payload'));
+    const checking = parse().then(
       (checked) => (checked.ok ? toVerdict('not_begun', 'have not begun') : toRefusedPayload(checked.message)),
       (error: unknown) => toRefusedPayload(messageOf(error)),
     );

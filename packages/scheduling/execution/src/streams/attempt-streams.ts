@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers';
 import { CodedError, type Deferred, deferred } from '@reeve/base';
+import type { ValueCodec } from '@reeve/base/values';
 import { quoteValue, type StreamWriter } from '@reeve/sdk/in-handler';
 import type { ReplayPosition } from '@reeve/tasks';
 import { toNextPosition } from '@reeve/tasks/journal';
@@ -69,6 +70,7 @@ export class AttemptStreams {
   readonly #n: number;
   readonly #send: (message: HandlerMessage) => void;
   readonly #durable: DurableScope | undefined;
+  readonly #codec: ValueCodec;
   readonly #flushes: Deferred<void>[] = [];
   #unflushedWeight = 0;
   readonly #sources = new Map<WritingStep | undefined, Source>();
@@ -80,7 +82,12 @@ export class AttemptStreams {
   #failure: StreamFailure | undefined;
   #isClosed = false;
 
-  constructor(n: number, send: (message: HandlerMessage) => void, durable: DurableScope | undefined) {
+  constructor(
+    n: number,
+    send: (message: HandlerMessage) => void,
+    { durable, codec }: { readonly durable?: DurableScope | undefined; readonly codec: ValueCodec },
+  ) {
+    this.#codec = codec;
     this.#n = n;
     this.#send = send;
     this.#durable = durable;
@@ -113,7 +120,7 @@ export class AttemptStreams {
   }
 
   publish(value: unknown): void {
-    const json = encodeStreamValue(value, 'state');
+    const json = encodeStreamValue(value, 'state', this.#codec);
     if (typeof json !== 'string') throw toError(json);
     const step = this.#durable?.findStep();
     if (this.#isClosed || step?.hasEnded === true) return;
@@ -165,7 +172,7 @@ export class AttemptStreams {
     }
     if (this.#failure !== undefined) return markHandled(this.#drain());
     const source: Source = this.#sources.get(step) ?? { encoders: new Map(), length: 0, refusals: 0 };
-    const encoder = source.encoders.get(stream) ?? new ChunkEncoder();
+    const encoder = source.encoders.get(stream) ?? new ChunkEncoder(this.#codec);
     this.#sources.set(step, source);
     source.encoders.set(stream, encoder);
     const chunks = encoder.encode(value);

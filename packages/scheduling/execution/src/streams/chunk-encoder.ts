@@ -1,19 +1,25 @@
 import { types } from 'node:util';
+import type { ValueCodec } from '@reeve/base/values';
 import { STREAM_VALUE_BYTES_MAX, type StreamFailure } from '@reeve/tasks/streams';
-import { encodeValue } from '../attempt/attempt-result.ts';
+import { serializeValue } from '../attempt/attempt-result.ts';
 
 /** A UTF-16 code unit takes at most six bytes as JSON. */
 const PIECE_LENGTH = Math.floor((STREAM_VALUE_BYTES_MAX - 2) / 6);
 
 /** Turns the values that one step or attempt writes to one stream into chunks. */
 export class ChunkEncoder {
+  readonly #codec: ValueCodec;
   #decoder: InstanceType<typeof TextDecoder> | undefined;
+
+  constructor(codec: ValueCodec) {
+    this.#codec = codec;
+  }
 
   /** Returns the chunks as JSON. Bytes become text, and a text that is too long for one chunk becomes several. */
   encode(value: unknown): readonly string[] | StreamFailure {
     if (typeof value === 'string') return splitText(value);
     if (types.isUint8Array(value)) return this.#decode(value);
-    const json = encodeStreamValue(value, 'chunk');
+    const json = encodeStreamValue(value, 'chunk', this.#codec);
     return typeof json === 'string' ? [json] : json;
   }
 
@@ -34,18 +40,17 @@ export class ChunkEncoder {
       return text === '' ? [] : splitText(text);
     } catch {
       this.#decoder = undefined;
-      return { code: 'stream_invalid', message: 'The chunk is not UTF-8 text. Decode it yourself, or use base64.' };
+      return { code: 'stream_invalid', message: 'The chunk is not UTF-8 text. To send bytes, write { bytes }.' };
     }
   }
 }
 
 /** Returns a chunk or a published state as JSON, or the reason why it cannot be stored. */
-export function encodeStreamValue(value: unknown, what: 'chunk' | 'state'): string | StreamFailure {
+export function encodeStreamValue(value: unknown, what: 'chunk' | 'state', codec: ValueCodec): string | StreamFailure {
   const code = 'stream_invalid';
-  if (ArrayBuffer.isView(value)) return { code, message: `The ${what} is binary. Decode it as text, or use base64.` };
-  const encoded = encodeValue(value, { bytesMax: STREAM_VALUE_BYTES_MAX, what });
+  const encoded = serializeValue(value, { bytesMax: STREAM_VALUE_BYTES_MAX, what, codec });
   if (encoded.kind === 'failed') return { code, message: encoded.error.message };
-  return encoded.json ?? { code, message: `The ${what} must be a JSON value; got ${typeof value}.` };
+  return encoded.json ?? { code, message: `The ${what} cannot be undefined. Use null.` };
 }
 
 function splitText(text: string): readonly string[] {

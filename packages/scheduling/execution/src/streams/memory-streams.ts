@@ -1,3 +1,4 @@
+import { decodeValue } from '@reeve/base/values';
 import {
   listStreamEvents,
   STREAM_START,
@@ -24,7 +25,7 @@ export class MemoryStreams {
     this.#sealed.splice(0, droppedPages.length);
     this.#sealed.push(...sealed);
     this.#head = head ?? this.#head;
-    if (state !== undefined) this.published.push(JSON.parse(state));
+    if (state !== undefined) this.published.push(decodeValue(JSON.parse(state), 'state'));
     this.failure = failure;
     this.isUsed = true;
   }
@@ -36,7 +37,7 @@ export class MemoryStreams {
     for (const event of listed?.events ?? []) {
       if (event.type !== 'chunk') continue;
       if (!streams.has(event.stream)) streams.set(event.stream, []);
-      streams.get(event.stream)?.push(event.value);
+      streams.get(event.stream)?.push(decodeValue(event.value, 'chunk'));
     }
     return Object.fromEntries(streams);
   }

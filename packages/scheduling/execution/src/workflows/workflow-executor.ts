@@ -3,8 +3,8 @@ import { type FamilyRecord, findFanOutKind, isWorkflow, type WakeConditions } fr
 import {
   type AttemptResult,
   abortError,
-  encodeValue,
   failed,
+  serializeValue,
   timeoutError,
   toFailure,
   toSuspension,
@@ -149,7 +149,7 @@ export class WorkflowExecutor implements Executor {
   }
 
   #checkResult(result: unknown): Extract<AttemptResult, { kind: 'failed' }> | undefined {
-    const encoded = encodeValue(result, { bytesMax: this.#resultBytesMax, what: 'result' });
+    const encoded = serializeValue(result, { bytesMax: this.#resultBytesMax, what: 'result' });
     return encoded.kind === 'failed' ? encoded : undefined;
   }
 

@@ -21,7 +21,9 @@ import {
   requireText,
 } from '../submit/argument-checks.ts';
 import { taskIdOf } from '../submit/task-id.ts';
+import { getCodec } from '../values/connection-codec.ts';
 import { LargeValues } from '../values/large-values.ts';
+import { decodeReport } from '../values/stored-forms.ts';
 import { type ChangeOrder, changeTasks } from './change-tasks.ts';
 import { type RepinOptions, repinTask, requireRepinTarget } from './repin-tasks.ts';
 import { selectTasks } from './select-tasks.ts';
@@ -116,7 +118,9 @@ export class Tasks {
     const options = takeOptions(given, 'tasks.readValue()');
     if (typeof blob?.id !== 'string' || !Number.isInteger(blob.bytes))
       throw invalidArgument('readValue() requires a reference, such as `status.resultBlob`. An inline value has none.');
-    return decryptStored(this.#session.connection, await LargeValues.of(this.#session).load(blob, options));
+    const { connection } = this.#session;
+    const stored = await decryptStored(connection, await LargeValues.of(this.#session).load(blob, options));
+    return getCodec(connection).decode(stored, 'value');
   }
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
@@ -124,7 +128,9 @@ export class Tasks {
     requireFields(options, 'option', ['limit', 'before', 'signal', 'timeoutMs']);
     const { limit, before, ...call } = options;
     const page = await listWithArchived(this.#session, { filter: parseFilter(filter), limit, before }, call);
-    return decryptPage(this.#session.connection, page);
+    const { connection } = this.#session;
+    const { tasks } = await decryptPage(connection, page);
+    return { ...page, tasks: tasks.map((task) => decodeReport(getCodec(connection), task)) };
   }
 
   /** Counts the matching tasks, without those that exist only in history. */

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { isNestedDeeper, messageOf, NESTING_MAX } from '@reeve/base';
+import { isNestedDeeper, NESTING_MAX } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { readJournal, type SendResult, type SignalSender, SignalStore, TaskStore } from '@reeve/task-store';
 import {
@@ -20,7 +20,6 @@ import { ReeveError } from '../reeve-error.ts';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 import { invalidArgument, quoteValue, requireText } from '../submit/argument-checks.ts';
-import { warnIfEmptied } from '../values/emptied-values.ts';
 
 const ID_LENGTH_MAX = 256;
 const WAITS_QUOTED_MAX = 5;
@@ -51,7 +50,7 @@ export function findRequestId(options: SignalOptions): string | undefined {
   return (options as { readonly [REQUEST_ID]?: string })[REQUEST_ID];
 }
 
-/** Validates a signal, and gives it an id if it has none. @throws ReeveError `invalid_argument` */
+/** Validates a signal whose payload is a stored form, and gives it an id if it has none. @throws ReeveError `invalid_argument` */
 export function parseSignal(name: unknown, payload: unknown, id: unknown): ReceivedSignal & { readonly id: string } {
   if (!isSignalName(name)) {
     throw invalidArgument(`Invalid signal name ${quoteValue(name)}: expected ${SIGNAL_NAME_RULE}, such as "approve".`);
@@ -60,7 +59,6 @@ export function parseSignal(name: unknown, payload: unknown, id: unknown): Recei
   if (typeof id === 'string' && (id === '' || id.length > ID_LENGTH_MAX)) {
     throw invalidArgument(`The signal \`id\` must have 1 to ${ID_LENGTH_MAX} characters; got ${id.length}.`);
   }
-  warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
   const copy = payload === undefined ? {} : { payload: JSON.parse(toJson(name, payload)) as unknown };
   return { name, ...copy, id: (id as string | undefined) ?? randomUUID() };
 }
@@ -172,13 +170,7 @@ function quoteSome(names: readonly string[]): string {
 
 function toJson(name: string, payload: unknown): string {
   const subject = `The payload of signal "${name}"`;
-  let json: string | undefined;
-  try {
-    json = JSON.stringify(payload);
-  } catch (error) {
-    throw invalidArgument(`${subject} is not JSON-serializable: ${messageOf(error)}`);
-  }
-  if (json === undefined) throw invalidArgument(`${subject} must be JSON-serializable; got a ${typeof payload}.`);
+  const json = JSON.stringify(payload);
   if (isNestedDeeper(json, NESTING_MAX))
     throw invalidArgument(`${subject} is nested more than ${NESTING_MAX} levels deep.`);
   const bytes = Buffer.byteLength(json);

@@ -1,7 +1,7 @@
 import type { Duration, HostResults } from '../options/submit-options.ts';
 import type { DurationArgument, TemporalTime } from '../options/temporal-types.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
-import type { AsJson } from './as-json.ts';
+import type { AsStored } from './as-stored.ts';
 import type { ChildOptions, NamedHandler, TaskContext } from './handler.ts';
 
 /** The argument of a step's function. */
@@ -149,8 +149,8 @@ export interface DurableHandlerContext<Input = unknown> extends TaskContext {
   readonly step: <Result>(
     name: string,
     run: (step: StepContext) => Result,
-    options?: StepOptions<AsJson<Awaited<NoInfer<Result>>>>,
-  ) => Promise<AsJson<Awaited<Result>>>;
+    options?: StepOptions<AsStored<Awaited<NoInfer<Result>>>>,
+  ) => Promise<AsStored<Awaited<Result>>>;
   /** Waits for a duration of up to one year, without occupying a worker: `await sleep('trial', '14d')`. */
   sleep(this: void, name: string, duration: DurationArgument): Promise<void>;
   /**

@@ -1,5 +1,5 @@
 import { ReeveError } from '../reeve-error.ts';
-import type { AsJson } from './as-json.ts';
+import type { AsStored } from './as-stored.ts';
 import type { DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK } from './durable-mark.ts';
 import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
@@ -24,7 +24,7 @@ export interface DurableHandler<Input = unknown, Payload = unknown, Result = unk
 }
 
 /** The type that `durableHandler()` returns for a named handler, which can be submitted by reference. */
-export type DeclaredDurableHandler<Input, Payload, Result> = DurableHandler<Input, Payload, AsJson<Result>> &
+export type DeclaredDurableHandler<Input, Payload, Result> = DurableHandler<Input, Payload, AsStored<Result>> &
   Pick<NamedHandler<Input, Payload, Result>, 'name'>;
 
 interface Named {

@@ -3,7 +3,7 @@ import type { HandlerDefaults, HostResults } from '../options/submit-options.ts'
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
-import type { AsJson } from './as-json.ts';
+import type { AsStored } from './as-stored.ts';
 import { isClass, isInstance } from './classes.ts';
 import { isDurable, revealMembers } from './durable-mark.ts';
 import type { Schema } from './schema.ts';
@@ -193,7 +193,7 @@ export type NamedHandler<Input, Payload, Result> = Handler<Input, Payload, Resul
  * task gives that value after a JSON round trip.
  */
 export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payload, Result>, 'run'> &
-  NamedHandler<Input, Payload, AsJson<Result>>;
+  NamedHandler<Input, Payload, AsStored<Result>>;
 
 /**
  * Declares a handler. The payload and result types are inferred.

@@ -1,4 +1,5 @@
 import { codeOf } from '@reeve/base';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { decryptBatch, decryptRecord } from '../encryption/decrypt.ts';
@@ -34,6 +35,7 @@ import type {
 } from '../streams/stream-types.ts';
 import { newTaskId } from '../submit/task-id.ts';
 import type { TokenOptions } from '../tokens/token-options.ts';
+import { decodeEvent, decodeReport, decodeResult } from '../values/stored-forms.ts';
 import { Deadline } from './deadline.ts';
 import { withFacts } from './failure.ts';
 import { EventFollower } from './follow-events.ts';
@@ -68,14 +70,15 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   async describe(given?: CallOptions): Promise<TaskReport> {
     const options = takeOptions(given, 'task.describe()');
     const { transport, path } = this.#routes;
-    return decryptRecord(this.#keyring, await transport.call<TaskReport>({ path }, options), 'keep');
+    const report = await transport.call<TaskReport>({ path }, options);
+    return decodeReport(APPLICATION_VALUES, await decryptRecord(this.#keyring, report, 'keep'));
   }
 
   async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
     const options = takeOptions(given, 'task.payload()');
     const { transport, path } = this.#routes;
     const { value } = await transport.call<{ readonly value: unknown }>({ path: `${path}/value?of=payload` }, options);
-    return (await decryptPayload(this.#keyring, { payload: value })) as Payload;
+    return APPLICATION_VALUES.decode(await decryptPayload(this.#keyring, { payload: value }), 'payload') as Payload;
   }
 
   async finished(given: CallOptions = {}): Promise<TaskStatus> {
@@ -95,7 +98,8 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
             deadline.obstacle = error as ReeveError;
           });
         if (report?.omitted !== undefined) throw redactedError(this.taskId);
-        if (report?.status !== undefined) return await decryptRecord(this.#keyring, report.status, 'throw');
+        if (report?.status !== undefined)
+          return decodeResult(APPLICATION_VALUES, await decryptRecord(this.#keyring, report.status, 'throw'));
         if (report === undefined) await deadline.pause(GRACE_PAUSE_MS);
         else deadline.obstacle = undefined;
       }
@@ -150,7 +154,8 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   }
 
   async *#events(options: StateEventOptions): AsyncGenerator<FollowedEvent<Result>, void> {
-    for await (const events of this.#readEvents(options)) yield* events as readonly FollowedEvent<Result>[];
+    for await (const events of this.#readEvents(options))
+      for (const event of events) yield decodeEvent(APPLICATION_VALUES, event) as FollowedEvent<Result>;
   }
 
   streamResponse(request: StreamRequest, options: StateEventOptions = {}): Response {

@@ -1,9 +1,11 @@
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import type { CallOptions } from '../connection/call.ts';
 import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import type { SignalOptions, SignalReceipt } from '../results/task-handle.ts';
 import type { FollowedEvent } from '../streams/stream-types.ts';
 import { invalidArgument, requireOptions } from '../submit/argument-checks.ts';
 import { readTokenTaskId } from '../tokens/token-text.ts';
+import { decodeEvent } from '../values/stored-forms.ts';
 import { type HttpOptions, parseConsoles, toHeaders, withBearer } from './console-target.ts';
 import { Failure } from './failure.ts';
 import { EventFollower, type FollowOptions } from './follow-events.ts';
@@ -61,11 +63,19 @@ export function openTask<Result = unknown>(options: TokenAccess | RouteOptions):
   return {
     follow: (given) => {
       const taken = takeOptions(given, 'task.follow()', ['after', 'onConnection']);
-      return new EventFollower({ transport, path }, { ...taken, state: true, waits: true }).read() as never;
+      return decodeBatches(
+        new EventFollower({ transport, path }, { ...taken, state: true, waits: true }).read(),
+      ) as never;
     },
     sendSignal: async (name, payload, given = {}) => postSignal(toRoutes(), { name, payload }, given),
     cancel: async (given = {}) => postCancel(toRoutes(), given),
   };
+}
+
+async function* decodeBatches(
+  batches: AsyncGenerator<readonly FollowedEvent[]>,
+): AsyncGenerator<readonly FollowedEvent[]> {
+  for await (const events of batches) yield events.map((event) => decodeEvent(APPLICATION_VALUES, event));
 }
 
 function withRoute(options: RouteOptions): Transport {

@@ -1,3 +1,4 @@
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { Keyring } from '../encryption/keyring.ts';
@@ -11,7 +12,7 @@ import type { SubmitSignal } from '../submit/signal-submitter.ts';
 import type { SubmitManyOptions } from '../submit/submitter.ts';
 import { newTaskId, taskIdOf } from '../submit/task-id.ts';
 import type { TaskRequest } from '../submit/task-request.ts';
-import { warnIfEmptied } from '../values/emptied-values.ts';
+import { encodePayload, encodeSignalPayload } from '../values/stored-forms.ts';
 import { withFacts } from './failure.ts';
 import { requireSignalName, toJson } from './task-writes.ts';
 import type { Transport } from './transport.ts';
@@ -151,18 +152,17 @@ function toBatches(texts: readonly string[], countMax: number): readonly Batch[]
   return batches;
 }
 
-/** Gives a task the id that makes its submit safe to repeat. @throws ReeveError `invalid_task` */
+/** Encodes the payload of a task, and gives it the id that makes its submit safe to repeat. @throws ReeveError `invalid_task` */
 export function toFields(request: TaskRequest): { readonly id: TaskId } {
-  if ('handler' in request) warnIfEmptied(request.payload, { what: 'payload', of: 'handler', name: request.handler });
-  return { ...resolveOptions(request), id: request.id === undefined ? newTaskId() : taskIdOf(request.id) };
+  const stored = 'payload' in request && { payload: encodePayload(APPLICATION_VALUES, request) };
+  return { ...resolveOptions(request), ...stored, id: request.id === undefined ? newTaskId() : taskIdOf(request.id) };
 }
 
 export function toSignalFields(sent: SubmitSignal): object {
   const { name, payload, id, by } = sent;
   requireKnownOptions(sent, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
   requireSignalName(name);
-  warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
-  return { name, payload, id, by };
+  return { name, payload: encodeSignalPayload(APPLICATION_VALUES, payload), id, by };
 }
 
 /** The HTTP API calls a task of the wrong shape an invalid argument, and the SDK an invalid task. */

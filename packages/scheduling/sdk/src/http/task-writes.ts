@@ -1,6 +1,7 @@
 /* The writes that an API key and a task token send in the same way. */
 
 import { messageOf } from '@reeve/base';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import { isSignalName, SIGNAL_NAME_RULE } from '@reeve/tasks';
 import { takeOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -8,7 +9,7 @@ import { CANCEL_OPTIONS, SIGNAL_OPTIONS } from '../results/handle-options.ts';
 import type { CancelOptions, SignalOptions, SignalReceipt } from '../results/task-handle.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { newTaskId } from '../submit/task-id.ts';
-import { warnIfEmptied } from '../values/emptied-values.ts';
+import { encodeSignalPayload } from '../values/stored-forms.ts';
 import type { Transport } from './transport.ts';
 
 /** The routes of one task. */
@@ -26,8 +27,8 @@ export async function postSignal(
 ): Promise<SignalReceipt> {
   const { id, wait, by, ...options } = takeOptions(given, 'task.sendSignal()', SIGNAL_OPTIONS);
   requireSignalName(name);
-  warnIfEmptied(payload, { what: 'payload', of: 'signal', name });
-  const json = toJson({ payload, id, requestId: newTaskId(), wait, by }, 'invalid_argument');
+  const stored = encodeSignalPayload(APPLICATION_VALUES, payload);
+  const json = toJson({ payload: stored, id, requestId: newTaskId(), wait, by }, 'invalid_argument');
   const { duplicate } = await post(json, (body) =>
     transport.call({ method: 'POST', path: `${path}/signals/${name}`, body, isWrite: true }, options),
   );
@@ -50,9 +51,6 @@ export function requireSignalName(name: unknown): void {
 
 /** @throws ReeveError with this code if JSON cannot carry the fields */
 export function toJson(fields: object, code: 'invalid_task' | 'invalid_argument'): string {
-  const kind = typeof Reflect.get(fields, 'payload');
-  if (kind === 'function' || kind === 'symbol')
-    throw new ReeveError({ code }, `The payload must be a JSON value; got a ${kind}.`);
   try {
     return JSON.stringify(fields);
   } catch (cause) {

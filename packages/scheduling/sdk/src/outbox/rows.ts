@@ -92,9 +92,9 @@ export async function outboxRow(
     request = { ...mergeDefaults(handler, given as SubmitOptions), handler: name, payload };
   }
   requireTrimmedNames(request);
-  const spec = buildSpec(request, Date.now());
-  if (signal !== undefined) requireSignallable(spec, parseUniqueThen(request.unique));
   const { id, ...task } = toFields(request);
+  const spec = buildSpec({ ...request, payload: Reflect.get(task, 'payload') }, Date.now());
+  if (signal !== undefined) requireSignallable(spec, parseUniqueThen(request.unique));
   const fields = { ...task, signal: signal && toSignalFields(signal) };
   const [built] = await submitTraced({ queues: [spec.queue] }, async (trace) => [
     { taskId: id, request: toRequest({ ...fields, ...trace }, 'invalid_task') },
@@ -121,8 +121,6 @@ export async function signalRow(
   if (keyId !== undefined) requireKeyId(keyId, '`encryptionKeyId`');
   for (const [option, value] of Object.entries({ id, wait, by })) requireText(value, option);
   const signal = { ...toSignalFields({ name, payload }), id, wait, by };
-  // JSON would drop a nested function silently.
-  if (typeof payload === 'function' || typeof payload === 'symbol') toJson(signal, 'invalid_argument');
   const json = toRequest({ task: taskIdOf(taskId), signal }, 'invalid_argument');
   if (keyId === undefined) return { id: newTaskId(), request: requireFit(json, 'invalid_argument') };
   const row = JSON.parse(json) as { readonly signal: { payload?: unknown } };

@@ -1,4 +1,5 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
+import type { ValueCodec } from '@reeve/base/values';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { ArchivedRun } from '@reeve/task-index';
 import {
@@ -68,8 +69,10 @@ import type { Submitter } from '../submit/submitter.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 import { readTokenKey, sealToken } from '../tokens/task-token.ts';
 import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
+import { getCodec } from '../values/connection-codec.ts';
 import { LargeValues } from '../values/large-values.ts';
 import { readPayload } from '../values/read-payload.ts';
+import { decodeEvent, decodeReport, decodeResult, decodeSteps, encodeSignalPayload } from '../values/stored-forms.ts';
 import { withUploads } from '../values/with-uploads.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import { CANCEL_OPTIONS, RETRY_OPTIONS, SIGNAL_OPTIONS } from './handle-options.ts';
@@ -162,14 +165,22 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       ...(reason && { reason }),
       ...(waits.length > 0 && { waits }),
     };
-    return found.spec.encryptionKeyId === undefined ? report : decryptReport(this.#context.connection, report);
+    const isPlain = found.spec.encryptionKeyId === undefined;
+    return decodeReport(this.#codec, isPlain ? report : await decryptReport(this.#context.connection, report));
+  }
+
+  get #codec(): ValueCodec {
+    return getCodec(this.#context.connection);
   }
 
   async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
     const options = takeOptions(given, 'task.payload()');
     const values = LargeValues.of(this.#context);
     const payload = await readPayload(await this.#describe(options), (blob) => values.load(blob, options));
-    return (await decryptPayload(this.#context.connection.keyring, { payload })) as Payload;
+    return this.#codec.decode(
+      await decryptPayload(this.#context.connection.keyring, { payload }),
+      'payload',
+    ) as Payload;
   }
 
   /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */
@@ -186,7 +197,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   finished(options?: CallOptions): Promise<TaskStatus> {
-    return this.#wait(options, 'value');
+    return this.#wait(options, 'value').then((status) => decodeResult(this.#codec, status));
   }
 
   async #wait(options: CallOptions | undefined, result: 'value' | 'reference'): Promise<TaskStatus> {
@@ -347,7 +358,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const wait = to?.wait;
     const key = id ?? findRequestId(given);
     const address = { to, isBare: id === undefined && to === undefined, submittedAt: this.#submittedAt };
-    const inline = { ...parseSignal(name, payload, key), ...author, sender, ...address };
+    const stored = encodeSignalPayload(this.#codec, payload);
+    const inline = { ...parseSignal(name, stored, key), ...author, sender, ...address };
     const result = await this.#sendEncrypted(inline, options).catch((error: unknown) =>
       this.#findArchived(error, options).then(() => 'finished' as const),
     );
@@ -397,7 +409,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const target = { layout: this.#context.layout, taskId: this.taskId };
     const read: TreeRead<TaskSteps> = (client, request) =>
       readSteps(client, target, request).catch(ignoreCodes('task_unknown'));
-    return decryptReport(this.#context.connection, await this.#readLiveOrArchived(read, toArchivedSteps, options));
+    const steps = await this.#readLiveOrArchived(read, toArchivedSteps, options);
+    return decodeSteps(this.#codec, await decryptReport(this.#context.connection, steps));
   }
 
   stream<Value>(name: string, options?: StreamOptions): AsyncGenerator<StreamEvent<Value>, void> {
@@ -409,7 +422,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const reader = new StreamReader(this.#toStreamSource('reference'), { ...options, streams: [name] });
     for await (const events of reader.read()) {
       const own = events.filter(({ type }) => type === 'chunk' || type === 'reset');
-      yield* (connection.decrypts ? await decryptBatch(connection.keyring, own) : own) as readonly StreamEvent<Value>[];
+      for (const event of connection.decrypts ? await decryptBatch(connection.keyring, own) : own)
+        yield decodeEvent(this.#codec, event) as StreamEvent<Value>;
     }
   }
 
@@ -421,7 +435,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   async *#events(options: StateEventOptions): AsyncGenerator<FollowedEvent<Result>, void> {
-    for await (const events of this.readEvents(options)) yield* events as readonly FollowedEvent<Result>[];
+    for await (const events of this.readEvents(options))
+      for (const event of events) yield decodeEvent(this.#codec, event) as FollowedEvent<Result>;
   }
 
   streamResponse(request: StreamRequest, options: StateEventOptions = {}): Response {
@@ -437,7 +452,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return createStreamResponse(read, request, options);
   }
 
-  /** Like `events`, in batches. For Reeve's own processes. */
+  /** Like `events`, in batches and with stored forms. For Reeve's own processes. */
   readEvents(options: StateEventOptions): AsyncGenerator<readonly FollowedEvent[], void> {
     const reader = new StreamReader({ ...this.#toStreamSource('value'), submittedAt: this.#submittedAt }, options);
     return decryptEvents(this.#context.connection, reader.read());

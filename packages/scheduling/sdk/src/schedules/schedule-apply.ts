@@ -1,4 +1,5 @@
 import { eachLimited } from '@reeve/base';
+import { STORED_FORMS, type ValueCodec } from '@reeve/base/values';
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
@@ -51,16 +52,17 @@ export interface WriteContext {
 
 /** Validates schedules without a server. Rejects with `invalid_schedule`, listing every invalid one. */
 export async function checkSchedules(requests: Readonly<Record<string, AnyScheduleRequest>>): Promise<void> {
-  await buildSchedules(requests);
+  await buildSchedules(requests, STORED_FORMS);
 }
 
 /** @throws ReeveError `invalid_schedule`, listing every invalid schedule */
 export async function buildSchedules(
   requests: Readonly<Record<string, AnyScheduleRequest>>,
+  codec: ValueCodec,
 ): Promise<readonly Schedule[]> {
   const names = Object.keys(requests);
   const found = await Promise.allSettled(
-    Object.entries(requests).map(async ([name, request]) => buildSchedule(name, request)),
+    Object.entries(requests).map(async ([name, request]) => buildSchedule(name, request, codec)),
   );
   const wrong = found.flatMap((one, at) => (one.status === 'rejected' ? [{ name: names[at], error: one.reason }] : []));
   const [first] = wrong;

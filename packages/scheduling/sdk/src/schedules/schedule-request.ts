@@ -1,4 +1,5 @@
 import { copyArgument, messageOf, parseDurationMs } from '@reeve/base';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
 import { encodeSpec } from '@reeve/tasks';
 import type { NamedHandler } from '../handlers/handler.ts';
@@ -102,7 +103,11 @@ const NAME = /^[A-Za-z0-9._-]{1,128}$/;
 const EVERY = /^@every\s+((?:\d+(?:ms|[smhdw]))+)$/i;
 
 /** Validates a request and fills in the defaults. @throws ReeveError `invalid_schedule` */
-export async function buildSchedule(name: string, given: AnyScheduleRequest): Promise<Schedule> {
+export async function buildSchedule(
+  name: string,
+  given: AnyScheduleRequest,
+  codec = APPLICATION_VALUES,
+): Promise<Schedule> {
   if (!NAME.test(name))
     throw invalid(
       `Invalid schedule name ${JSON.stringify(name.slice(0, 200))}.`,
@@ -137,7 +142,7 @@ export async function buildSchedule(name: string, given: AnyScheduleRequest): Pr
     }),
     overlap,
     missed,
-    task: buildScheduledTask(await withCheckedWorkflow(request.task), overlap),
+    task: buildScheduledTask(await withCheckedWorkflow(request.task, codec), overlap),
   };
   if (schedule.from !== undefined && schedule.until !== undefined && schedule.until <= schedule.from) {
     throw invalid('"until" must be after "from".');

@@ -1,3 +1,4 @@
+import type { ValueCodec } from '@reeve/base/values';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import { TaskChangesStore } from '@reeve/task-store';
@@ -11,6 +12,8 @@ import { UsedIdFinder } from '../history/used-ids.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { readTaskFates } from '../results/task-fates.ts';
 import { invalidArgument } from '../submit/argument-checks.ts';
+import { getCodec } from '../values/connection-codec.ts';
+import { decodeReport } from '../values/stored-forms.ts';
 import {
   type BackfilledTick,
   type BackfillOptions,
@@ -87,7 +90,7 @@ export class Schedules {
   async put(name: string, request: AnyScheduleRequest, given: PutOptions = {}): Promise<PutReport> {
     const { by: author, ...options } = takeOptions(given, 'schedules.put()', ['by']);
     const by = parseAuthor(author);
-    const schedule = await this.#encrypt(await buildSchedule(name, request));
+    const schedule = await this.#encrypt(await buildSchedule(name, request, this.#codec));
     return this.#audited(
       { action: 'schedule.put', call: 'schedules.put()', by: by[0], object: `schedule:${name}`, isChange: isChanged },
       () => this.#change(name, options, (context, before) => putSchedule({ ...context, by }, schedule, { before })),
@@ -115,7 +118,7 @@ export class Schedules {
         { library, scan, ticks: 1 },
       );
     });
-    return decryptReport(this.#connection, reports);
+    return Promise.all(reports.map((report) => this.#open(report)));
   }
 
   /** Returns one schedule. Rejects with `schedule_unknown`. */
@@ -124,7 +127,7 @@ export class Schedules {
     const report = await this.#run(options, async (store, library, scan) =>
       buildOneReport(await readExisting(store, name), { library, scan, ticks: TICKS_SHOWN }),
     );
-    return decryptReport(this.#connection, report);
+    return this.#open(report);
   }
 
   /** Returns the next run times, in milliseconds since the epoch. */
@@ -243,7 +246,9 @@ export class Schedules {
   ): Promise<readonly ApplyReport[]> {
     const options = takeOptions(given, 'schedules.apply()', ['by', 'source', 'conflicts', 'prune', 'mode']);
     const by = parseAuthor(options.by);
-    const wanted = await Promise.all((await buildSchedules(requests)).map((schedule) => this.#encrypt(schedule)));
+    const wanted = await Promise.all(
+      (await buildSchedules(requests, this.#codec)).map((schedule) => this.#encrypt(schedule)),
+    );
     return this.#audited(
       {
         action: 'schedule.apply',
@@ -273,18 +278,32 @@ export class Schedules {
     options: CallOptions | undefined,
     change: (context: WriteContext, before: StoredSchedule | undefined) => Promise<PutResult>,
   ): Promise<PutReport> {
-    return this.#run(options, async (store, library, scan) => {
+    const report = await this.#run(options, async (store, library, scan) => {
       for (let tries = 1; ; tries += 1) {
         const [before] = await store.read([name]);
         try {
           const result = await change({ store, library, layout: this.#layout }, before);
           const after = await readExisting(store, name);
-          return { ...(await buildOneReport(after, { library, scan, ticks: TICKS_SHOWN })), result };
+          return {
+            ...(await buildOneReport(after, { library, scan, ticks: TICKS_SHOWN })),
+            result,
+          };
         } catch (error) {
           if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
         }
       }
     });
+    return this.#open(report);
+  }
+
+  get #codec(): ValueCodec {
+    return getCodec(this.#connection);
+  }
+
+  /** Returns a report with the payload as it was submitted. */
+  async #open<Report extends ScheduleReport>(stored: Report): Promise<Report> {
+    const report = await decryptReport(this.#connection, stored);
+    return { ...report, task: decodeReport(this.#codec, { spec: report.task }).spec };
   }
 
   #run<T>(options: CallOptions | undefined, work: Work<T>): Promise<T> {

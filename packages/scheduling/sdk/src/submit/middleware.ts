@@ -4,8 +4,8 @@ import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import { quoteValue } from './argument-checks.ts';
+import { checkTask } from './check-task.ts';
 import { withRequestIndex } from './invalid-task.ts';
-import { checkTask } from './submitter.ts';
 import type { CommandRequest, HandlerRequest, TaskRequest } from './task-request.ts';
 
 type Fields = HandlerRequest & CommandRequest;

@@ -17,7 +17,7 @@ import { type OrderedCallOptions, type Placed, toSubscription } from './unique-s
 /** A signal for the task that holds the submit's `unique` key, or else for the new task. */
 export interface SubmitSignal {
   readonly name: string;
-  /** Any JSON value of up to 64 KiB. */
+  /** A value of up to 64 KiB. */
   readonly payload?: unknown;
   /** Makes a repetition of the call send nothing. Default: the task's `id`. */
   readonly id?: string;

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
+import { STORED_FORMS, toPlainJson } from '@reeve/base/values';
 import { TaskStore, type UniqueTask } from '@reeve/task-store';
 import {
   estimateJsonSize,
@@ -31,6 +32,7 @@ import {
   PayloadUploader,
   toHashedWork,
 } from '../values/payload-uploader.ts';
+import { encodeSignalPayload } from '../values/stored-forms.ts';
 import { toComparableWork, withWorkflowVersion } from '../workflows/workflow-version.ts';
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
@@ -213,18 +215,17 @@ export class Submitter {
    * Submits a stream in batches and yields each batch's results in order. If the stream throws, the tasks before the
    * error are submitted and yielded first.
    *
-   * @param checked the tasks of the first requests, from `checkTasks`
    */
   async *submitMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
-    checked: readonly PreparedTask[] = [],
+    intake: Intake,
   ): AsyncGenerator<readonly Placed[]> {
     const { signal, timeoutMs, by } = options;
     const inFlight: Promise<readonly Placed[]>[] = [];
     let count = 0;
     let lastSerial: Promise<unknown> = Promise.resolve();
-    for await (const batch of toBatches(requests, resolveBatchMax(options), checked)) {
+    for await (const batch of toBatches(requests, resolveBatchMax(options), intake)) {
       if ('failure' in batch) {
         for (const sent of inFlight) yield await sent;
         throw batch.failure;
@@ -414,7 +415,7 @@ export class Submitter {
  *
  * @throws ReeveError `invalid_task`
  */
-export function checkTask(request: TaskRequest): void {
+export function checkTakenTask(request: TaskRequest): void {
   checkEncoding(newTask(request));
 }
 
@@ -506,7 +507,8 @@ interface RequestOrigin {
 
 /** Builds the task for a request of another process. @throws ReeveError `invalid_task`, `invalid_argument` */
 export function prepareTask(request: TaskRequest, { by, trace, signal }: RequestOrigin): PreparedTask {
-  const traced = withTrace(trace, newTask(request));
+  const traced = withTrace(trace, newTask(takeRequest(request, STORED_FORMS)));
+  encodeSignalPayload(STORED_FORMS, signal?.payload);
   const task = by === undefined ? traced : { ...traced, spec: { by, ...traced.spec } };
   return signal === undefined ? task : withSignal(task, signal);
 }
@@ -594,11 +596,19 @@ function duplicateError({ spec: { unique } }: NewTask, taskId: TaskId): ReeveErr
   return new ReeveError({ code: 'task_duplicate', taskId, advice }, `${key} is held by task ${taskId}.`);
 }
 
+/** How the requests of a stream become tasks. */
+export interface Intake {
+  /** Applies `takeRequest`, unless the caller has done so. */
+  readonly take: (request: TaskRequest) => TaskRequest;
+  /** The tasks of the first requests, from `checkTasks`. */
+  readonly checked?: readonly PreparedTask[];
+}
+
 /** Splits a stream into batches. If it throws, the error is yielded last. */
 async function* toBatches(
   requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
   batchMax: number,
-  checked: readonly OwnTask[],
+  { take, checked = [] }: Intake,
 ): AsyncGenerator<readonly OwnTask[] | { readonly failure: unknown }> {
   let batch: OwnTask[] = [];
   let [bytes, index] = [0, 0];
@@ -607,7 +617,7 @@ async function* toBatches(
     for await (const request of requests) {
       let task: OwnTask;
       try {
-        task = checked[index] ?? newTask(takeRequest(request));
+        task = checked[index] ?? newTask(take(request));
       } catch (error) {
         throw withRequestIndex(error, requests, index);
       }
@@ -704,7 +714,8 @@ export function isSame(a: TaskSpec, b: TaskSpec): boolean {
     // A restart has replaced the submitted payload.
     const own = (a.restarted ?? b.restarted) === undefined ? spec.work : withInput(spec.work, null);
     const work = toComparableWork(hasBlob ? toHashedWork(own) : own);
-    return JSON.parse(JSON.stringify({ ...spec, ...ignored, restarted: undefined, work, unique })) as unknown;
+    // Releases before 2.0 stored a `Date` as its text, and left out an undefined property.
+    return toPlainJson(JSON.parse(JSON.stringify({ ...spec, ...ignored, restarted: undefined, work, unique })));
   };
   return isDeepStrictEqual(asked(a), asked(b));
 }

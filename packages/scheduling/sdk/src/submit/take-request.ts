@@ -1,7 +1,7 @@
-import { copyArgument, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
-import { isWorkflow, SerializedValue } from '@reeve/tasks';
-import { isEncrypted } from '@reeve/tasks/encrypted';
-import { warnIfEmptied } from '../values/emptied-values.ts';
+import { copyArgument, messageOf } from '@reeve/base';
+import type { ValueCodec } from '@reeve/base/values';
+import { isEncrypted, isWorkflow, SerializedValue } from '@reeve/tasks';
+import { encodePayload } from '../values/stored-forms.ts';
 import { invalid } from './invalid-task.ts';
 import type { HandlerRequest, TaskRequest } from './task-request.ts';
 
@@ -9,37 +9,38 @@ import type { HandlerRequest, TaskRequest } from './task-request.ts';
 const SERIALIZED_CHARACTERS_MIN = 256;
 
 /**
- * Returns a request that no later change by the caller can reach. Its payload is serialized here, once.
+ * Returns a request that no later change by the caller can reach. Its payload becomes its stored form here, once.
  *
  * @throws ReeveError `invalid_task`
  */
-export function takeRequest(request: TaskRequest): TaskRequest {
+export function takeRequest(request: TaskRequest, codec: ValueCodec): TaskRequest {
   // Building the task reports this.
   if (typeof request !== 'object' || request === null) return request;
   const taken: Record<string, unknown> = { ...request };
   for (const name in taken) {
     const value = taken[name];
-    if (typeof value !== 'object' || value === null) continue;
-    taken[name] = name === 'payload' ? takePayload(request as HandlerRequest) : copyArgument(value);
+    if (name === 'payload' && value !== undefined) taken[name] = takePayload(request as HandlerRequest, codec);
+    else if (typeof value === 'object') taken[name] = copyArgument(value);
   }
   return taken as unknown as TaskRequest;
 }
 
-function takePayload({ handler, payload }: HandlerRequest): unknown {
-  if (payload instanceof SerializedValue) return payload;
-  warnIfEmptied(payload, { what: 'payload', of: 'handler', name: handler });
-  const json = toJson(payload);
-  // A submit reads the key of an encrypted payload, and the definition of a workflow.
-  if (isEncrypted(payload)) return { ...payload };
-  const isParsed = json.length < SERIALIZED_CHARACTERS_MIN || isWorkflow({ work: { handler, payload } });
+function takePayload(request: HandlerRequest, codec: ValueCodec): unknown {
+  const stored = encodePayload(codec, request);
+  if (typeof stored !== 'object' || stored === null) return stored;
+  // The submitter has to recognize an envelope, however long it is.
+  if (isEncrypted(stored)) return { ...stored };
+  const json = toJson(stored);
+  // A submit reads the definition of a workflow.
+  const isParsed = json.length < SERIALIZED_CHARACTERS_MIN || isWorkflow({ work: request });
   return isParsed ? JSON.parse(json) : new SerializedValue(json);
 }
 
-function toJson(payload: unknown): string {
+/** The codec has not seen the options in the definition of a workflow. */
+function toJson(stored: object): string {
   try {
-    return JSON.stringify(payload) ?? 'null';
+    return JSON.stringify(stored);
   } catch (error) {
-    if (isTooDeepToWrite(error)) throw invalid(`The payload is nested more than ${NESTING_MAX} levels deep.`);
     throw invalid(`The payload is not JSON-serializable: ${messageOf(error)}`);
   }
 }

@@ -1,7 +1,6 @@
 import { copyArgument, DURATION_MS_MAX, findTimeAdvice } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
-  findFanOutKind,
   hasDeadline,
   isFairnessKey,
   isLabel,
@@ -37,7 +36,6 @@ import { resolveOptions, WORK_FIELDS } from '../options/resolve-options.ts';
 import { parseRetain } from '../options/retain.ts';
 import { parseSensitive } from '../options/sensitive.ts';
 import type { SubmitOptions } from '../options/submit-options.ts';
-import { warnIfEmptied } from '../values/emptied-values.ts';
 import { quoteValue } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 import { parseNotify } from './notify-url.ts';
@@ -48,7 +46,7 @@ import { parseUnique } from './unique-options.ts';
 /** A task for a handler that is given by name. */
 export interface HandlerRequest extends SubmitOptions {
   readonly handler: string;
-  /** Any JSON value. Default: null. */
+  /** Any value that can be stored. Default: null. */
   readonly payload?: unknown;
 }
 
@@ -82,9 +80,6 @@ export function buildSpec(request: TaskRequest, now: number): TaskSpec {
     throw invalid(`Invalid task ${quoteValue(request)}.`, 'Pass an object with "handler" or "argv".');
   const task = resolveOptions(request) as TaskRequest;
   const work = parseWork(task);
-  // The payload of a sharded task is checked once, under its handler's own name.
-  if (work.kind === 'handler' && typeof work.handler === 'string' && findFanOutKind(work) === undefined)
-    warnIfEmptied(work.payload, { what: 'payload', of: 'handler', name: work.handler });
   const plain: TaskSpec = {
     work,
     queue: parseQueue(task.queue ?? SPEC_DEFAULTS.queue),
@@ -199,7 +194,7 @@ function parseWork(task: TaskRequest): Work {
   if (foreign !== undefined) throw invalid(`The task of a ${kind} cannot have "${foreign}".`, `It is for a ${other}.`);
   if ('handler' in task) {
     if (task.handler === '') throw invalid('The handler name is empty.');
-    return { kind: 'handler', handler: task.handler, payload: parsePayload(task.payload) };
+    return { kind: 'handler', handler: task.handler, payload: task.payload ?? null };
   }
   if (task.argv?.length === 0 && task.shell === undefined)
     throw invalid('The command is empty.', 'Give "argv" or "shell".');
@@ -210,12 +205,6 @@ function parseWork(task: TaskRequest): Work {
     ...(task.env === undefined ? {} : { env: parseEnv(task.env) }),
     ...(task.shell === undefined ? {} : { shell: task.shell }),
   };
-}
-
-/** JSON would drop a function or a symbol silently. */
-function parsePayload(payload: unknown): unknown {
-  if (typeof payload !== 'function' && typeof payload !== 'symbol') return payload ?? null;
-  throw invalid(`The payload must be a JSON value; got a ${typeof payload}.`);
 }
 
 /** Drops undefined variables, as in `{ ...process.env, DEBUG: undefined }`. */

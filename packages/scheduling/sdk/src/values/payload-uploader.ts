@@ -17,7 +17,6 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { toStoredForm } from '../submit/handler-name.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { encodeTask } from '../submit/task-writer.ts';
 import { LargeValues } from './large-values.ts';
@@ -132,7 +131,7 @@ function listOrderedKeys({ spec: { keys = [], unique } }: Task): readonly string
 export function isSurelyEncodable({ work }: TaskSpec): boolean {
   if (work.kind === 'command') return false;
   try {
-    return estimateJsonSize(work.payload, INLINE_BYTES_MIN) <= INLINE_BYTES_MIN && !hasBigInt(work.payload);
+    return estimateJsonSize(work.payload, INLINE_BYTES_MIN) <= INLINE_BYTES_MIN;
   } catch {
     return false;
   }
@@ -145,8 +144,7 @@ export function checkLargePayload(spec: TaskSpec): TaskSpec {
     const size = estimateJsonSize(input);
     if (size <= INLINE_BYTES_MIN) return spec;
     // A lower estimate shows that the value is shallow and has no `toJSON`, so only the submit has to serialize it.
-    if (input instanceof SerializedValue ? isOverLimits(input) : size >= RECORD_BYTES_MAX || hasBigInt(input))
-      encodeBlob(input, 'payload');
+    if (input instanceof SerializedValue ? isOverLimits(input) : size >= RECORD_BYTES_MAX) encodeBlob(input, 'payload');
   } catch (error) {
     throw invalid(messageOf(error));
   }
@@ -155,11 +153,6 @@ export function checkLargePayload(spec: TaskSpec): TaskSpec {
 
 function isOverLimits({ json }: SerializedValue): boolean {
   return json.length >= RECORD_BYTES_MAX || isNestedDeeper(json, NESTING_MAX);
-}
-
-function hasBigInt(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return typeof value === 'bigint';
-  return Object.values(value).some(hasBigInt);
 }
 
 /** Whether one of the payloads is in a blob, and both have the same value. */
@@ -173,7 +166,7 @@ export async function isSameLargeInput(
   if (aBytes !== bBytes) return false;
   const load = (work: Work) => {
     const blob = findPayloadBlob(work);
-    return blob === undefined ? toStoredForm(readInput(work)) : values.load(blob, options);
+    return blob === undefined ? JSON.parse(JSON.stringify(readInput(work) ?? null)) : values.load(blob, options);
   };
   const [a, b] = await Promise.all(works.map(load));
   return isDeepStrictEqual(a, b);

@@ -1,8 +1,9 @@
+import { copyArgument } from '@reeve/base';
 import { isWorkflow } from '@reeve/tasks';
 import { check, type Schema, type SchemaIssue } from '../handlers/schema.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { type AnyNamedHandler, checkedName, requireName, toStoredForm } from '../submit/handler-name.ts';
+import { type AnyNamedHandler, checkedName, requireName } from '../submit/handler-name.ts';
 import { invalid } from '../submit/invalid-task.ts';
 
 type Library = typeof import('@reeve/workflows');
@@ -41,7 +42,7 @@ async function resolveTask(step: Fields, library: Library): Promise<Fields> {
   const name = requireName(named);
   // Without a payload, a fan-out passes each item, and an undo step the result of its step.
   const isKnown = payload !== undefined || (step.each ?? step.undoes) === undefined;
-  if (library.listPaths(payload).length > 0) await checkFixedParts(named, toStoredForm(payload), library);
+  if (library.listPaths(payload).length > 0) await checkFixedParts(named, copyArgument(payload), library);
   else if (isKnown) await checkedName(named, payload);
   return { ...mergeDefaults(named, options), handler: name, ...(payload !== undefined && { payload }) };
 }

@@ -1,13 +1,15 @@
 import { isRecord } from '@reeve/base';
+import { STORED_FORMS, type ValueCodec } from '@reeve/base/values';
 import { classifyWork, parseFanOutKind, type Work, workflowHandler } from '@reeve/tasks';
 import type { Step, Workflow } from '@reeve/workflows';
 import { inheritVersions } from '@reeve/workflows/version';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { warnOnce } from '../options/warnings.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { checkStoredTask } from '../submit/check-task.ts';
 import { invalid } from '../submit/invalid-task.ts';
-import { checkTask } from '../submit/submitter.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
+import { encodeDefinition, encodePayload } from '../values/stored-forms.ts';
 import { resolveStepHandlers } from './step-handlers.ts';
 
 type Library = typeof import('@reeve/workflows');
@@ -27,7 +29,7 @@ export interface StepRequest {
 export async function checkedWorkflow(
   name: string,
   workflow: unknown,
-  warn: typeof warnOnce = warnOnce,
+  { codec = STORED_FORMS, warn = warnOnce }: { readonly codec?: ValueCodec; readonly warn?: typeof warnOnce } = {},
 ): Promise<Workflow> {
   // Applications without workflows do not load the package.
   const library = await import('@reeve/workflows');
@@ -36,7 +38,7 @@ export async function checkedWorkflow(
     throw invalid(`Invalid workflow name ${JSON.stringify(name.slice(0, 200))}.`, `Use ${library.NAME_RULE}.`);
   try {
     if (fanOut !== undefined) return resolveSteps(library.parseFanOutRun(fanOut, { workflow }).workflow, library);
-    const given = await resolveStepHandlers(workflow, library);
+    const given = encodeDefinition(codec, await resolveStepHandlers(workflow, library));
     const checked = resolveSteps(library.checkWorkflow(given), library);
     for (const { message, code } of library.listHints(checked)) warn(`Workflow ${name}: ${message}`, code);
     return checked;
@@ -46,23 +48,33 @@ export async function checkedWorkflow(
 }
 
 /** Validates a corrected definition of a run, which keeps its version unless the correction names one. */
-export function checkedCorrection(name: string, corrected: unknown, work: Work): Promise<Workflow> {
+export function checkedCorrection(
+  name: string,
+  corrected: unknown,
+  { work, codec }: { readonly work: Work; readonly codec: ValueCodec },
+): Promise<Workflow> {
   const stored = work.kind === 'handler' && isRecord(work.payload) ? work.payload.workflow : undefined;
-  return checkedWorkflow(name, inheritVersions(corrected, stored));
+  return checkedWorkflow(name, inheritVersions(corrected, stored), { codec });
 }
 
-/** If a task is a workflow, replaces its definition with the validated form. @throws ReeveError `invalid_task` */
-export async function withCheckedWorkflow<Task extends object>(task: Task): Promise<Task> {
+/** Returns a task with its payload in the stored form, and validates the definition of a workflow. @throws ReeveError `invalid_task` */
+export async function withCheckedWorkflow<Task extends object>(
+  task: Task,
+  codec: ValueCodec = STORED_FORMS,
+): Promise<Task> {
   const { handler, payload } = { ...task } as Partial<HandlerRequest>;
   const found = classifyWork({ handler, payload });
-  if (found.kind !== 'workflow') return task;
+  if (found.kind !== 'workflow')
+    return payload === undefined ? task : { ...task, payload: encodePayload(codec, { handler, payload }) };
   const run = payload as { readonly workflow: unknown };
-  return { ...task, payload: { ...run, workflow: await checkedWorkflow(found.name, run.workflow) } };
+  const workflow = await checkedWorkflow(found.name, run.workflow, { codec });
+  const rest = encodePayload(codec, { handler, payload: { ...run, workflow: {} } }) as object;
+  return { ...task, payload: { ...rest, workflow } };
 }
 
 /** Validates a workflow and lists the tasks of its own steps. @throws ReeveError `invalid_task` */
 export async function listStepRequests(name: string, workflow: unknown): Promise<readonly StepRequest[]> {
-  const { steps } = await checkedWorkflow(name, workflow, () => {});
+  const { steps } = await checkedWorkflow(name, workflow, { warn: () => {} });
   const { withPlaceholders } = await import('@reeve/workflows');
   return Object.entries(steps).flatMap(([name, { task }]) =>
     task === undefined ? [] : [{ name, request: withPlaceholders(task) as unknown as TaskRequest }],
@@ -85,7 +97,7 @@ function resolveSteps(workflow: Workflow, library: Library): Workflow {
 
 function resolveTask(template: Step['task'], library: Library): Step['task'] {
   const request = library.withPlaceholders(template) as unknown as TaskRequest;
-  checkTask(request);
+  checkStoredTask(request);
   if (request.encryptionKeyId !== undefined)
     throw invalid(
       'A step cannot have "encryptionKeyId".',

@@ -5,6 +5,8 @@ import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { decryptReport } from '../encryption/tasks.ts';
+import type { Schema } from '../handlers/schema.ts';
+import { listNewParts, NEVER_STORED } from '../handlers/schema-output.ts';
 import { takeOptions } from '../options/known-options.ts';
 import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage } from '../query/task-list.ts';
@@ -13,8 +15,11 @@ import { RETRY_OPTIONS } from '../results/handle-options.ts';
 import type { SubmittedTask } from '../results/submitted-task.ts';
 import type { RetryOptions, RetryPromise, ShareableTaskHandle } from '../results/task-handle.ts';
 import { takeSignal } from '../submit/argument-checks.ts';
-import { parseAsJson } from '../submit/handler-name.ts';
+import { parseCopy } from '../submit/handler-name.ts';
+import { invalid } from '../submit/invalid-task.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
+import { getCodec } from '../values/connection-codec.ts';
+import { decodeDefinition } from '../values/stored-forms.ts';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from './workflow-definition.ts';
 import { buildWorkflowReport, readDefinition, toChildTask, type WorkflowReport } from './workflow-report.ts';
 import { checkedCorrection, checkedWorkflow } from './workflow-request.ts';
@@ -78,8 +83,10 @@ export class Workflows {
   ): Promise<ShareableTaskHandle> {
     const [input, options] = [copyArgument(given), { ...copyArgument(own), signal: takeSignal(signal) }];
     const { schema, rest } = splitDefinition(copyArgument(definition));
-    const workflow = await checkedWorkflow(name, rest);
-    const parsed = schema ? await parseAsJson(schema, input, `input for workflow ${name}`) : input;
+    const codec = getCodec(this.#options.connection);
+    // A submit takes values, which its middleware may read.
+    const workflow = decodeDefinition(codec, await checkedWorkflow(name, rest, { codec }));
+    const parsed = schema ? await checkInput(name, schema, input) : input;
     const payload = { workflow, ...(parsed !== undefined && { input: parsed }) };
     return this.#options.submit(workflowHandler(name), payload, options);
   }
@@ -117,7 +124,12 @@ export class Workflows {
         { code: 'invalid_argument', taskId: task.taskId },
         `Task ${task.taskId} is a sharded task or a broadcast, which has no definition to correct.`,
       );
-    const workflow = corrected && (await checkedCorrection(name, splitDefinition(corrected).rest, task.spec.work));
+    const workflow =
+      corrected &&
+      (await checkedCorrection(name, splitDefinition(corrected).rest, {
+        work: task.spec.work,
+        codec: getCodec(this.#options.connection),
+      }));
     return this.#options.task(taskId).retryWith({ workflow }, options) as RetryPromise;
   }
 
@@ -137,6 +149,15 @@ export class Workflows {
     } while (before !== undefined && taskIdTime(before) === childTime(parent));
     return children;
   }
+}
+
+/** Returns the input without the fields that its schema removes. @throws ReeveError `invalid_task` */
+async function checkInput(name: string, schema: Schema, input: unknown): Promise<unknown> {
+  const parsed = await parseCopy(schema, input, `input for workflow ${name}`);
+  const [part] = listNewParts(parsed, input ?? null, 'input');
+  if (part === undefined) return parsed;
+  const advice = `${NEVER_STORED} Parse the input before you submit it, or give the reference a "default".`;
+  throw invalid(`The input schema of workflow ${name} adds or changes ${part.path.slice(0, 200)}.`, advice);
 }
 
 /** Separates the schema of the input from the definition. */

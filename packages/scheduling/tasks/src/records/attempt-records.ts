@@ -110,7 +110,7 @@ export interface CheckpointRecord {
   readonly stateBlob?: BlobReference;
   /** The attempt that saved it. */
   readonly attempt: number;
-  /** Present if the schema of a plain handler has accepted the payload. */
+  /** Only release 1.3 has written it, when the schema of a plain handler had accepted the payload. */
   readonly payload?: RecordedPayload;
 }
 

@@ -1,3 +1,4 @@
+import { TAG, toPlainJson } from '@reeve/base/values';
 import { isEncrypted } from '../records/encrypted.ts';
 import { ANY_KEY, MASK } from './sensitive-paths.ts';
 
@@ -25,9 +26,36 @@ export function maskValue(value: unknown, paths: readonly KeyPath[]): unknown {
     const items = value.map((item) => maskValue(item, inner));
     return items.some((item, at) => item !== value[at]) ? items : value;
   }
+  if (typeof Reflect.get(value, TAG) === 'string') return maskTagged(value, paths);
   const entries = Object.entries(value);
-  const masked = entries.map(([key, member]) => [key, maskValue(member, descend(paths, key))] as const);
+  const masked = entries.map(
+    ([key, member]) => [key, key === TAG ? member : maskValue(member, descend(paths, key))] as const,
+  );
   return masked.some(([, member], at) => member !== entries[at]?.[1]) ? Object.fromEntries(masked) : value;
+}
+
+/** A `Map` is masked like an object, and a `Set` like an array. The result is still a valid stored form. */
+function maskTagged(stored: { readonly [TAG]?: string; readonly value?: unknown }, paths: readonly KeyPath[]): unknown {
+  const { [TAG]: type, value: items } = stored;
+  if (!Array.isArray(items)) return stored;
+  const isKeyed = type === 'Map' || type === 'object';
+  const masked = isKeyed ? items.map((entry) => maskEntry(entry, paths)) : (maskValue(items, paths) as unknown[]);
+  if (masked.every((item, at) => item === items[at])) return stored;
+  // Members that differ only in a masked part would be duplicates.
+  const members = isKeyed ? masked.map((entry) => (entry as unknown[])[0]) : masked;
+  const hasDuplicates = type !== 'tuple' && new Set(members).size < members.length;
+  return hasDuplicates ? MASK : { ...stored, value: masked };
+}
+
+function maskEntry(entry: unknown, paths: readonly KeyPath[]): unknown {
+  if (!Array.isArray(entry)) return entry;
+  const [key, member] = entry as unknown[];
+  const name = toPlainJson(key);
+  const isNamed = typeof name !== 'object';
+  // An entry whose key is an object has no path, so it counts as the items of an array.
+  const inner = isNamed ? descend(paths, String(name)) : descendToItems(paths);
+  const masked = [isNamed ? key : maskValue(key, inner), maskValue(member, inner)];
+  return masked[0] === key && masked[1] === member ? entry : masked;
 }
 
 /** Returns the paths as they apply to the member with this key. */

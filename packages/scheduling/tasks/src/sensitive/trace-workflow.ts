@@ -1,5 +1,7 @@
 /* Follows the references of a workflow, to find where it holds the sensitive values of its steps. */
+
 import { isRecord } from '@reeve/base';
+import { readContent } from '@reeve/base/values';
 import type { FanOutKind } from '../lifecycle/workflow-handler.ts';
 import { descend, descendToItems, distinct, type KeyPath, type TaskMasks } from './mask-value.ts';
 import { ANY_KEY } from './sensitive-paths.ts';
@@ -77,10 +79,11 @@ function trace(template: unknown, { at, paths }: Place, origins: Origins): void 
     return trace(template.default, { at: [...at, 'default'], paths }, origins);
   }
   if (paths.some((path) => path.length === 0)) origins.literals.push(at);
-  if (Array.isArray(template)) {
-    for (const item of template) trace(item, { at, paths: descendToItems(paths) }, origins);
+  const content = readContent(template);
+  if (Array.isArray(content)) {
+    for (const item of content) trace(item, { at, paths: descendToItems(paths) }, origins);
   } else {
-    for (const [key, member] of Object.entries(toFields(template)))
+    for (const [key, member] of Object.entries(toFields(content)))
       trace(member, { at: [...at, key], paths: descend(paths, key) }, origins);
   }
 }
@@ -91,8 +94,9 @@ function locate(template: unknown, sources: readonly KeyPath[]): readonly KeyPat
     const own = toSources(template.$from).flatMap((keys) => keys.reduce(descend, sources));
     return [...own, ...locate(template.default, sources)];
   }
-  if (Array.isArray(template)) return template.flatMap((item) => locate(item, sources));
-  return Object.entries(toFields(template)).flatMap(([key, member]) => prefix([key], locate(member, sources)));
+  const content = readContent(template);
+  if (Array.isArray(content)) return content.flatMap((item) => locate(item, sources));
+  return Object.entries(toFields(content)).flatMap(([key, member]) => prefix([key], locate(member, sources)));
 }
 
 /** A number is an index, which paths leave out, or else a key. */

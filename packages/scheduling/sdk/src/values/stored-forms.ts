@@ -1,0 +1,146 @@
+/* Applies the codec to the requests and reports of the SDK, `reeve/http` and handlers. It uses nothing of Node. */
+import { isRecord } from '@reeve/base';
+import { type ValueCodec, ValueError } from '@reeve/base/values';
+import type { JournalEntry, TaskSpec, TaskStatus } from '@reeve/tasks';
+import { type HandlerCall, isWorkflow } from '@reeve/tasks/workflow-handler';
+import { ReeveError } from '../reeve-error.ts';
+import type { TaskSteps } from '../results/task-handle.ts';
+import type { FollowedEvent } from '../streams/stream-types.ts';
+
+type Convert = ValueCodec['encode'];
+
+/** @throws ReeveError `invalid_task` */
+export function encodePayload(codec: ValueCodec, call: HandlerCall): unknown {
+  try {
+    return convertPayload(call, 'payload', codec.encode) ?? null;
+  } catch (error) {
+    throw toRefusal(error, 'invalid_task');
+  }
+}
+
+/** @throws ReeveError `invalid_argument` */
+export function encodeSignalPayload(codec: ValueCodec, payload: unknown): unknown {
+  try {
+    return codec.encode(payload, 'signal.payload');
+  } catch (error) {
+    throw toRefusal(error, 'invalid_argument');
+  }
+}
+
+/** @throws ReeveError `invalid_task` */
+export function encodeDefinition(codec: ValueCodec, workflow: unknown): unknown {
+  try {
+    return convertDefinition(workflow, 'workflow', codec.encode);
+  } catch (error) {
+    throw toRefusal(error, 'invalid_task');
+  }
+}
+
+export function decodeDefinition(codec: ValueCodec, workflow: unknown): unknown {
+  return convertDefinition(workflow, 'workflow', codec.decode);
+}
+
+function toRefusal(error: unknown, code: 'invalid_task' | 'invalid_argument'): unknown {
+  return error instanceof ValueError ? new ReeveError({ code }, error.message, { cause: error }) : error;
+}
+
+/** The definition in the payload of a workflow is Reeve's own format, in which only some fields are values. */
+function convertPayload(call: HandlerCall, root: string, convert: Convert): unknown {
+  if (!isWorkflow({ work: call })) return convert(call.payload, root);
+  return convertFields(call.payload, root, {
+    input: convert,
+    workflow: (workflow, path) => convertDefinition(workflow, path, convert),
+  });
+}
+
+function convertDefinition(workflow: unknown, root: string, convert: Convert): unknown {
+  const when: Convert = (condition, path) =>
+    Array.isArray(condition)
+      ? condition.map((one, at) => when(one, `${path}[${at}]`))
+      : convertFields(condition, path, { value: convert, equals: convert, not: when, all: when, any: when });
+  const task: Convert = (call, path) =>
+    convertFields(call, path, { payload: (_, at) => convertPayload(call as HandlerCall, at, convert) });
+  const step: Convert = (fields, path) => convertFields(fields, path, { task, when, each: convert });
+  const steps: Convert = (all, path) =>
+    convertFields(all, path, Object.fromEntries(Object.keys(all ?? {}).map((name) => [name, step])));
+  return convertFields(workflow, root, { steps, result: convert });
+}
+
+/** Leaves a malformed part for the validation of the workflow to report. */
+function convertFields(fields: unknown, root: string, converters: Readonly<Record<string, Convert>>): unknown {
+  if (!isRecord(fields)) return fields;
+  const present = Object.entries(converters).filter(([name]) => fields[name] !== undefined);
+  return {
+    ...fields,
+    ...Object.fromEntries(present.map(([name, one]) => [name, one(fields[name], `${root}.${name}`)])),
+  };
+}
+
+/** @throws ValueError */
+export function decodeResult(codec: ValueCodec, status: TaskStatus): TaskStatus {
+  return convertField(status, 'result', codec.decode);
+}
+
+/** @throws ValueError */
+export function decodeEvent<Event extends FollowedEvent>(codec: ValueCodec, event: Event): Event {
+  return convertField(event, event.type === 'finished' ? 'result' : 'value', codec.decode);
+}
+
+interface Report {
+  readonly spec?: Pick<TaskSpec, 'work'> | undefined;
+  readonly status?: TaskStatus | undefined;
+  readonly published?: unknown;
+}
+
+/** A report describes any task, so a value that cannot be decoded, such as an encrypted one, keeps its stored form. */
+export function decodeReport<Found extends object>(codec: ValueCodec, report: Found & Report): Found {
+  const decode = toLenient(codec);
+  const { spec, status } = report;
+  const work = spec?.work.kind === 'handler' && {
+    ...spec.work,
+    payload: isWorkflow(spec)
+      ? convertFields(spec.work.payload, 'payload', { input: decode })
+      : decode(spec.work.payload, 'payload'),
+  };
+  return {
+    ...convertField(report, 'published', decode),
+    ...(work && { spec: { ...spec, work } }),
+    ...(status && { status: convertField(status, 'result', decode) }),
+  };
+}
+
+/** Like `decodeReport`. */
+export function decodeSteps(codec: ValueCodec, { entries, signals }: TaskSteps): TaskSteps {
+  const decode = toLenient(codec);
+  return {
+    entries: entries.map((entry) => convertEntry(entry, decode)),
+    signals: signals.map((signal) => convertField(signal, 'payload', decode)),
+  };
+}
+
+/** Converts the result or the signal of a recorded step. */
+export function convertEntry(entry: JournalEntry, convert: Convert): JournalEntry {
+  const { signal } = entry;
+  return {
+    ...convertField(entry, 'value', convert),
+    ...(signal && { signal: convertField(signal, 'payload', convert) }),
+  };
+}
+
+function toLenient(codec: ValueCodec): Convert {
+  return (stored, root) => {
+    try {
+      return codec.decode(stored, root);
+    } catch (error) {
+      if (error instanceof ValueError) return stored;
+      throw error;
+    }
+  };
+}
+
+/** Returns the record itself if the field is plain JSON. */
+function convertField<Fields extends object>(record: Fields, name: string, convert: Convert): Fields {
+  const given: unknown = Reflect.get(record, name);
+  const converted = convert(given, name);
+  return converted === given ? record : { ...record, [name]: converted };
+}

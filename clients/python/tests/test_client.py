@@ -35,7 +35,7 @@ from reeve_tasks import (
     handler,
     new_task_id,
 )
-from reeve_tasks._http import limited, transport
+from reeve_tasks._http import io, limited, transport
 from reeve_tasks._http.deadline import Deadline
 
 from .fake_console import SILENCE, Cut, FakeConsole, Received, accept, cut_events, problem, respond
@@ -455,6 +455,21 @@ def test_slow_tasks_do_not_hold_back_a_result(serve: Serve, monkeypatch: pytest.
             waiting.cancel()
         await asyncio.wait(slow)
         assert all(waiting.cancelled() for waiting in slow)
+
+    asyncio.run(main())
+
+
+def test_a_wait_is_cancelled_even_as_its_operation_ends() -> None:
+    async def main() -> None:
+        operation = asyncio.Future[int]()
+        waiting = asyncio.ensure_future(io.wait_for(operation, 60))
+        await asyncio.sleep(0)
+        operation.set_result(1)
+        waiting.cancel()
+        await asyncio.wait([waiting])
+        assert waiting.cancelled()
+        with pytest.raises(TimeoutError):
+            await io.wait_for(asyncio.Event().wait(), 0)
 
     asyncio.run(main())
 

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
 import sys
@@ -46,7 +47,9 @@ def test_pip_installs_the_package(source: str, cluster: Cluster, tmp_path: Path)
         "git": f"git+{ROOT.as_uri()}#subdirectory=clients/python",
     }[source]
     install = [TOOLS / "pip", "install", "--no-index", "--no-build-isolation", "--target", tmp_path, address]
-    subprocess.run([*install, "--cert", cluster.authority], check=True)
+    # These variables override --cert.
+    env = {name: value for name, value in os.environ.items() if name not in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE")}
+    subprocess.run([*install, "--cert", cluster.authority], env=env, check=True)
     assert (tmp_path / "reeve_tasks/py.typed").exists()
 
 

@@ -14,6 +14,7 @@ from typing import Any, Generic, TypeVar
 from .._definitions import decode_result
 from .._durations import Duration, to_seconds
 from .._errors import ReeveError
+from .._http.io import wait_for
 from .._worker.link import Json
 from .._worker.run import Run, attempt_over
 from .wire import ChildHandle, to_cancel, to_error
@@ -48,8 +49,8 @@ class ChildCalls:
         seconds = None if timeout is None else to_seconds(timeout, "timeout")
         with self._post(call) as answer:
             try:
-                return await asyncio.wait_for(asyncio.wrap_future(answer), seconds)
-            except asyncio.TimeoutError:
+                return await wait_for(asyncio.wrap_future(answer), seconds)
+            except TimeoutError:
                 raise _timed_out(timeout) from None
 
     @contextlib.contextmanager

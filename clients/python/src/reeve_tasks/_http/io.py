@@ -76,15 +76,24 @@ class AsyncIo:
         await asyncio.sleep(seconds)
 
 
-async def wait_for(operation: Awaitable[T], seconds: float) -> T:
+async def wait_for(operation: Awaitable[T], seconds: float | None) -> T:
+    """Before Python 3.12, `asyncio.wait_for` swallows a cancellation that arrives together with the result."""
+    task = asyncio.ensure_future(operation)
     try:
-        return await asyncio.wait_for(operation, seconds)
-    except asyncio.TimeoutError:  # Another class in Python 3.10.
-        raise TimeoutError("timed out") from None
+        done, _ = await asyncio.wait([task], timeout=seconds)
+    finally:
+        # The operation must let go of its socket before the caller closes it.
+        if task.cancel():
+            await asyncio.wait([task])
+        if not task.cancelled():
+            task.exception()  # Otherwise asyncio logs it after a cancellation.
+    if not done and task.cancelled():
+        raise TimeoutError("timed out")
+    return task.result()
 
 
 async def _limit(operation: Awaitable[T], sock: socket.socket, seconds: float) -> T:
-    """Ends an operation by shutting its socket down. Before Python 3.12, `wait_for` can swallow a cancellation."""
+    """Ends an operation by shutting its socket down. Unlike `wait_for`, it needs no task."""
     expired: list[TimeoutError] = []
 
     def expire() -> None:

@@ -8,7 +8,7 @@ import {
   type ShareableTaskHandle,
   type WorkflowDefinition,
 } from '@reeve/sdk';
-import { atTestEnd } from '@reeve/testkit';
+import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve } from '../src/testing.ts';
 
 /** The effects at a provider that honours idempotency keys. */
@@ -324,4 +324,19 @@ test('the retry of a workflow does not run a tolerated item again that was delet
   await task.finished();
   expect(await reeve.tasks.delete({ parent: task.taskId, state: 'failed' })).toMatchObject({ done: 2 });
   expect(await retry(task)).toEqual(['succeeded', 'ada', 'ship']);
+});
+
+test('a cancelled workflow names the steps that it has cut off, unless they are undone or repeatable', async () => {
+  for (const name of ['charge', 'reserve', 'read']) faults.set(name, 'slow');
+  const task = await submit({
+    charge: act('charge'),
+    reserve: act('reserve'),
+    release: { undoes: 'reserve', ...act('release') },
+    read: { ...act('read'), repeatable: true },
+  });
+  await eventually(() => ledger.length === 3, { what: 'the steps run' });
+  await task.cancel();
+  expect((await task.finished()).error?.message).toMatch(
+    /; step "?charge"? may have had an effect, which no undo reverses$/,
+  );
 });

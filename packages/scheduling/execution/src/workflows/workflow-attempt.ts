@@ -6,6 +6,7 @@ import {
   formatNames,
   listStepReceivers,
   type TaskError,
+  type TaskId,
 } from '@reeve/tasks';
 import {
   ANY_RUN,
@@ -116,6 +117,8 @@ export class WorkflowAttempt {
   #firstFailure: TaskFailure | undefined;
   /** The steps whose task has an undo inside that has failed or not run. */
   readonly #openUndos = new Set<StepName>();
+  /** The tasks that the workflow has stopped after they had begun, of steps with neither an undo step nor `repeatable`. */
+  readonly #cutOff = new Map<StepName, TaskId[]>();
   /** Set by a cancellation or a timeout. */
   #cancelCause: TaskError | undefined;
 
@@ -173,10 +176,23 @@ export class WorkflowAttempt {
       ...(undoFailure ? [`(then undo step ${formatFailure(undoFailure)})`] : []),
       ...(laterUndos.length > 0 ? [`(undo ${formatSteps(laterUndos)} failed too)`] : []),
     ];
-    const message = [error.message, ...remarks].join(' ');
+    const cutOff = error.code === 'cancelled' ? await this.#describeCutOff() : '';
+    const message = [error.message + cutOff, ...remarks].join(' ');
     const steps = this.#reporter.toRecords();
     const undoFailed = (remarks.length > 0 || this.#openUndos.size > 0) && { undoFailed: true as const };
     return { kind: 'failed', error: { ...error, message, steps, ...undoFailed }, retry: 'never' };
+  }
+
+  /** A durable task or nested workflow may have undone all its work. */
+  async #describeCutOff(): Promise<string> {
+    const names = [];
+    for (const [name, taskIds] of this.#cutOff)
+      for (const taskId of taskIds) {
+        if (!(await this.#tasks.history.readWork(taskId)).isInPlace) continue;
+        names.push(name);
+        break;
+      }
+    return names.length === 0 ? '' : `; ${formatSteps(names.sort())} may have had an effect, which no undo reverses`;
   }
 
   /** Only the task itself can complete an undo that an earlier run has left open in it. This run may not have resumed it. */
@@ -463,6 +479,8 @@ export class WorkflowAttempt {
     const undoFailed = !isJoined && status.error?.undoFailed;
     if (undoFailed) this.#openUndos.add(name);
     const isStopped = !isJoined && findCanceller(status) === 'parent';
+    const isCovered = failed.step.repeatable === true || this.#runs.links.findUndoStep(name) !== undefined;
+    if (isStopped && status.attempts > 0 && !isCovered) this.#cutOff.getOrInsert(name, []).push(taskId);
     const obstacle = undoFailed || isStopped ? undefined : await this.#settle(failed);
     const failure: TaskFailure = {
       kind: 'failed',

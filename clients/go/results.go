@@ -47,7 +47,7 @@ func (s *finalStatus) decode(taskID string, target any) error {
 	} else if target == nil || s.Result == nil {
 		return nil
 	}
-	if err := json.Unmarshal(s.Result, target); err != nil {
+	if err := json.Unmarshal(toPlainJSON(s.Result), target); err != nil {
 		detail := fmt.Sprintf("Task %s succeeded, but its result cannot be decoded: %v.", taskID, err)
 		return &Error{Code: "result_invalid", Outcome: s.Outcome, Detail: detail, cause: err}
 	}

@@ -20,6 +20,7 @@ func (w *Worker) runTask(ctx context.Context, received *receivedTask, path strin
 	}
 	if download("payload", received.PayloadReference, &task.Payload) &&
 		download("checkpoint", received.SavedReference, &task.Saved) {
+		task.Payload, task.Saved = toPlainJSON(task.Payload), toPlainJSON(task.Saved)
 		task.run(ctx)
 	} else {
 		task.finish(nil, errors.New("the attempt was stopped"))

@@ -99,7 +99,7 @@ describe('on a cluster', () => {
             when: { value: { $from: 'input.at' }, equals: new Date(5) },
             task: {
               handler: 'echo',
-              payload: { big: 2n, nan: { $from: 'input.byId.a' } },
+              payload: { big: 2n, nan: { $from: 'input.byId.a', default: undefined } },
               timeout: Temporal.Duration.from('PT1M'),
             },
           },

@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { connect, type FollowedEvent, type HttpReeve, newTaskId, openTask } from '@reeve/sdk/http';
+import { describeExactly } from '@reeve/testkit/values';
 import {
   add,
   CHAT_TEXT,
@@ -81,6 +82,18 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
     const holder = await reeve.submit(chat, 'q', { unique: `held ${name}` });
     const joined = await reeve.submit(chat, 'q', { unique: `held ${name}`, signal });
     expect([joined.taskId, joined.joined, await joined.result()]).toEqual([holder.taskId, true, { approved: 7 }]);
+  });
+
+  test('rich values arrive equal, inline and through the blob store', async () => {
+    for (const size of [1, 250_000]) {
+      const sent = { at: new Date(5), byId: new Map([[1n, Buffer.alloc(size)]]), note: undefined };
+      const echoed = await reeve.submit(echo, sent);
+      const { task } = await startChat();
+      await task.sendSignal('approve', sent);
+      const last = (await readUntil<FollowedEvent>(task.events())).at(-1) as { result?: { approved: unknown } };
+      const arrived = [await echoed.result(), await echoed.payload(), last.result?.approved];
+      expect(arrived.map((one) => describeExactly(one) === describeExactly(sent))).toEqual([true, true, true]);
+    }
   });
 
   test('large payloads, results and signals arrive whole', async () => {
@@ -246,4 +259,22 @@ describe.each(Object.keys(CLIENTS))('%s', (name) => {
   ])('rejects with %s for %s', async (code, _, call) => {
     await expect(call()).rejects.toMatchObject({ name: 'ReeveError', code });
   });
+});
+
+test('the HTTP API refuses a malformed tag with its path', async () => {
+  const { taskId } = await stage.reeve.submit('idle');
+  const payload = { at: { $reeve: 'Date', value: 'today' } };
+  const requests = { tasks: { handler: 'echo', payload }, [`tasks/${taskId}/signals/go`]: { payload } };
+  for (const [path, body] of Object.entries(requests)) {
+    const headers = { authorization: `Bearer ${stage.console.key}`, 'content-type': 'application/json' };
+    const response = await fetch(`${stage.url}/api/v1/${path}`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify(body),
+    });
+    expect([response.status, await response.text()]).toEqual([
+      400,
+      expect.stringContaining('payload.at is a malformed Date'),
+    ]);
+  }
 });

@@ -1,6 +1,7 @@
 import type { BlobReference, Progress, TaskReport, TaskSpec, TaskStatus, TaskSummary } from '@reeve/sdk';
 import { splitAttempts } from '@reeve/tasks/resumptions';
 import { isWorkflow } from '@reeve/tasks/task';
+import { formatValue } from '@reeve/tasks/value-text';
 import { formatDuration } from '../input/duration.ts';
 import type { Colors } from './colors.ts';
 
@@ -25,7 +26,7 @@ export function describeWork({ work }: Pick<TaskSpec, 'work'>): string {
   if (work.payloadBlob !== undefined) return `${work.handler} ${describeBlob(work.payloadBlob)}`;
   // Show only the input of a workflow. "reeve workflows get" shows its steps.
   const payload = isWorkflow({ work }) ? (work.payload as { readonly input?: unknown }).input : work.payload;
-  return payload === null || payload === undefined ? work.handler : `${work.handler} ${JSON.stringify(payload)}`;
+  return payload === null || payload === undefined ? work.handler : `${work.handler} ${formatValue(payload)}`;
 }
 
 /** Formats the size and the beginning of a large value. */

@@ -1,6 +1,7 @@
 import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
 import { listEntryReleases, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
 import { describeCauses } from '@reeve/tasks/task-error';
+import { formatValue } from '@reeve/tasks/value-text';
 import { formatElapsed } from '../input/duration.ts';
 import { describeBlob, formatTime } from './format.ts';
 import type { Output } from './output.ts';
@@ -128,7 +129,7 @@ function describeSignal({ name, by, payload, payloadBlob }: NonNullable<JournalE
 
 /** `--step` prints the whole value. */
 function abbreviate(value: unknown): string {
-  const characters = [...JSON.stringify(value).slice(0, 2 * VALUE_CHARACTERS_MAX + 1)];
+  const characters = [...formatValue(value).slice(0, 2 * VALUE_CHARACTERS_MAX + 1)];
   return characters.length > VALUE_CHARACTERS_MAX
     ? `${characters.slice(0, VALUE_CHARACTERS_MAX).join('')}…`
     : characters.join('');

@@ -1,4 +1,5 @@
 import type { ChunkEvent } from '@reeve/sdk';
+import { formatValue } from '@reeve/tasks/value-text';
 import { Section } from '../components/layout/section.tsx';
 import { JsonView } from '../components/text/json-view.tsx';
 import { useStreams } from '../data/use-streams.ts';
@@ -39,7 +40,7 @@ function Stream({ name, chunks }: { readonly name: string; readonly chunks: read
   let first = chunks.length;
   for (; first > 0 && text.length < SHOWN_LENGTH_MAX; first -= 1) {
     const { value } = chunks[first - 1] as ChunkEvent;
-    text = (typeof value === 'string' ? value : `${JSON.stringify(value)}\n`) + text;
+    text = (typeof value === 'string' ? value : `${formatValue(value)}\n`) + text;
   }
   const total = countChunks(chunks);
   return (

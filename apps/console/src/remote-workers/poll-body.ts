@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { isRecord, jsonStringEnd, readJson } from '@reeve/base';
+import { findMalformedTag } from '@reeve/base/values';
 import { decodeUtf8, parseJson, parseJsonBody } from '../api/request-text.ts';
 
 /** The places in a poll for what a handler has produced. `*` is any index. */
@@ -21,6 +22,11 @@ export class RefusedValue {
   describe(what: 'result' | 'error' | 'state' | 'chunk' | 'call or result'): string {
     return `The ${what} ${this.#problem}`;
   }
+}
+
+/** Returns the reason why a value of a poll cannot be stored. */
+export function findRefusal(value: unknown, what: 'result' | 'state'): string | undefined {
+  return value instanceof RefusedValue ? value.describe(what) : findMalformedTag(value, what);
 }
 
 /**

@@ -7,7 +7,7 @@ import type { AttemptResult, TaskId } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { ValueReferences } from './lease.ts';
 import type { LiveLogs } from './live-logs.ts';
-import { RefusedValue } from './poll-body.ts';
+import { findRefusal } from './poll-body.ts';
 import { parseReportedResult } from './reported-result.ts';
 import { parseReportedWrites } from './reported-writes.ts';
 import { StoreWait } from './store-wait.ts';
@@ -138,8 +138,8 @@ export class TaskReports {
       else this.#finish(reported, given, toRefusal(given, { code: 'result_invalid', message: stored.message }));
     };
     if (reported.resultReference !== undefined) return finish(references.toStored(reported.resultReference, given));
-    if (result.result instanceof RefusedValue)
-      return finish({ kind: 'refused', message: result.result.describe('result') });
+    const refusal = findRefusal(result.result, 'result');
+    if (refusal !== undefined) return finish({ kind: 'refused', message: refusal });
     const value = { taskId: given.spec.taskId, of: 'result', value: result.result } as const;
     if (!values.needsStore(value)) return finish({ kind: 'inline' });
     await this.#inBackground(given, { value: result.result, deadline }, async () =>
@@ -204,7 +204,8 @@ export class TaskReports {
         );
     };
     if (saveReference !== undefined) return write(references.toStored(saveReference, given));
-    if (state instanceof RefusedValue) return write({ kind: 'refused', message: state.describe('state') });
+    const refusal = findRefusal(state, 'state');
+    if (refusal !== undefined) return write({ kind: 'refused', message: refusal });
     // Workers repeat the state in each poll, so an unchanged one is skipped.
     if (isDeepStrictEqual(state, spec.checkpoint?.state)) return;
     const value = { taskId: spec.taskId, of: 'save', value: state } as const;

@@ -1,3 +1,5 @@
+import { findMalformedTag } from '@reeve/base/values';
+import { ReeveError } from '@reeve/sdk';
 import { scopedKey } from '../api/idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
 import { rejectReservedQueue, requireQueue } from '../auth/caller.ts';
@@ -72,7 +74,11 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     body: schemas.upload,
     bodyBytesMax: VALUE_BODY_BYTES_MAX,
     response: schemas.uploaded,
-    run: ({ state, params, body }) => state.turnWorkers.upload(workerIdParam(params), body),
+    run: ({ state, params, body }) => {
+      const malformed = findMalformedTag(body.value, body.of === 'save' ? 'state' : body.of);
+      if (malformed !== undefined) throw new ReeveError({ code: 'invalid_argument' }, malformed);
+      return state.turnWorkers.upload(workerIdParam(params), body);
+    },
   }),
   route({
     method: 'POST',

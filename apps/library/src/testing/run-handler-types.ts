@@ -38,7 +38,7 @@ export interface RunHandlerOptions {
 /** The result of `runHandler()`. */
 export interface HandlerRun<Result = unknown> {
   readonly outcome: 'succeeded' | 'failed' | 'cancelled';
-  /** The handler's return value after a round trip through JSON. */
+  /** The handler's return value as a caller would receive it. */
   readonly result?: AsStored<Result>;
   /** The error as a worker would record it. */
   readonly error?: TaskError;

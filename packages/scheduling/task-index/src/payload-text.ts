@@ -1,4 +1,4 @@
-import { isEncrypted, maskValue, type TaskMasks, type TaskSpec } from '@reeve/tasks';
+import { isEncrypted, maskValue, readContent, type TaskMasks, type TaskSpec } from '@reeve/tasks';
 
 /** Number of characters of each payload that are searchable. */
 export const PAYLOAD_TEXT_MAX = 1_024;
@@ -20,7 +20,8 @@ export function searchable(text: string): string {
 }
 
 /** Appends a value's words up to `room` characters. Returns the room left. */
-function addWords(words: string[], value: unknown, room: number): number {
+function addWords(words: string[], stored: unknown, room: number): number {
+  const value = readContent(stored);
   if (value === null || value === undefined || room <= 0 || isEncrypted(value)) return room;
   if (typeof value !== 'object') {
     const text = String(value).slice(0, room);

@@ -11,6 +11,7 @@ test.each<[Work, string]>([
     'file büro/a.png sizes 1 2.5 to name ada old false',
   ],
   [handler('plain "text"'), 'plain "text"'],
+  [handler({ $reeve: 'Map', value: [['id', { $reeve: 'bigint', value: '12' }]] }), 'id 12'],
   [handler(null), ''],
   [handler([]), ''],
   [{ kind: 'command', argv: ['convert', 'A.png'], env: { TOKEN: 'secret' } }, 'convert a.png'],

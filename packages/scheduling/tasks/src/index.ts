@@ -1,5 +1,6 @@
 /** The task model: records, codec, znode layout and retry decisions. */
 
+export { readContent } from '@reeve/base/values';
 export * from './deduplication/debounce.ts';
 export * from './deduplication/unique-key.ts';
 export * from './deduplication/unique-parts.ts';

@@ -4,6 +4,7 @@ import { toTaskProgress } from '@reeve/tasks';
 import { toDeadlineTimes } from '@reeve/tasks/deadlines';
 import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { describeCauses } from '@reeve/tasks/task-error';
+import { formatValue } from '@reeve/tasks/value-text';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
@@ -83,8 +84,8 @@ export function formatReport(task: TaskDetails, output: Pick<Output, 'colors'>, 
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
     ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
     ['open waits', waitsText(task)],
-    ['published', task.published === undefined ? undefined : JSON.stringify(task.published, undefined, 2)],
-    ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
+    ['published', task.published === undefined ? undefined : formatValue(task.published, 2)],
+    ['result', status?.result === undefined ? undefined : formatValue(status.result, 2)],
     ['result', status?.resultBlob && `${describeBlob(status.resultBlob)}\nAdd --result to print all of it.`],
     [
       'hosts',

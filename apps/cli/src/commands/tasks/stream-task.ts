@@ -1,4 +1,5 @@
 import { type TaskEvent, taskIdOf } from '@reeve/sdk';
+import { formatValue } from '@reeve/tasks/value-text';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import type { Output } from '../../output/output.ts';
@@ -42,7 +43,7 @@ export class EventPrinter {
   }
 
   async print(event: TaskEvent): Promise<void> {
-    if (event.type === 'published') return this.#note(`Published: ${JSON.stringify(event.value)}`);
+    if (event.type === 'published') return this.#note(`Published: ${formatValue(event.value)}`);
     if (event.type === 'finished')
       return this.#note(`Task ${event.outcome}${event.error ? ` (${event.error.code})` : ''}`);
     if (event.type === 'reset') {

@@ -1,5 +1,6 @@
 import type { PublishedChange, Reeve, TaskChange, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
+import { formatValue } from '@reeve/tasks/value-text';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeProgress, describeState, describeStatus, paintState } from '../../output/format.ts';
@@ -68,7 +69,7 @@ function describeChange(
     case 'cancel_requested':
       return { what: colors.dim('cancel requested'), note: '' };
     case 'published':
-      return { what: colors.blue('published'), note: JSON.stringify(change.published) };
+      return { what: colors.blue('published'), note: formatValue(change.published) };
     case 'progress':
       return { what: colors.blue('running'), note: describeProgress(change) };
     case 'finished':

@@ -1,3 +1,4 @@
+import { formatValue, outlineValue, type ValueBranch } from '@reeve/tasks/value-text';
 import { useState } from 'preact/hooks';
 import { escapeControls } from '../../data/terminal-text.ts';
 import { countText, numberText } from './format.ts';
@@ -9,13 +10,13 @@ const OPEN_ENTRIES_MAX = 20;
 const ENTRIES_PER_PAGE = 100;
 const STRING_MAX = 300;
 
-/** Shows untrusted JSON as a collapsible tree of text, with a copy button. */
+/** Shows an untrusted stored form as a collapsible tree of text, with a copy button. */
 export function JsonView({ name, value }: { readonly name: string; readonly value: unknown }) {
   return (
     <div class="json-view">
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard. */}
       <div class="json" tabIndex={0}>
-        <Value value={value} depth={0} />
+        <Value label="" value={value ?? null} depth={0} />
       </div>
       <CopyButton text={JSON.stringify(value, null, 2)} what={name} />
     </div>
@@ -23,30 +24,31 @@ export function JsonView({ name, value }: { readonly name: string; readonly valu
 }
 
 interface ValueProps {
-  /** The property name. Absent for the root and for array items. */
-  readonly name?: string | undefined;
+  /** The key with its separator. Empty for the root and for the items of a list. */
+  readonly label: string;
   readonly value: unknown;
   readonly depth: number;
 }
 
-function Value({ name, value, depth }: ValueProps) {
-  if (typeof value === 'object' && value !== null && Object.keys(value).length > 0)
-    return <Branch name={name} value={value} depth={depth} />;
+function Value({ label, value, depth }: ValueProps) {
+  const outline = outlineValue(value);
+  if (typeof outline !== 'string' && outline.members.length > 0)
+    return <Branch label={label} branch={outline} depth={depth} />;
   return (
     <div>
-      <Name name={name} />
+      <Name label={label} />
       <Leaf value={value} />
     </div>
   );
 }
 
-function Name({ name }: Pick<ValueProps, 'name'>) {
-  return name === undefined ? null : <span class="json-name">{escapeControls(JSON.stringify(name))}: </span>;
+function Name({ label }: Pick<ValueProps, 'label'>) {
+  return label === '' ? null : <span class="json-name">{escapeControls(label)} </span>;
 }
 
 function Leaf({ value }: Pick<ValueProps, 'value'>) {
   const [isWhole, setWhole] = useState(false);
-  const text = escapeControls(JSON.stringify(value ?? null));
+  const text = escapeControls(formatValue(value));
   const isCut = !isWhole && text.length > STRING_MAX;
   return (
     <>
@@ -55,7 +57,7 @@ function Leaf({ value }: Pick<ValueProps, 'value'>) {
       </span>
       {isCut && (
         <button type="button" class="quiet" onClick={() => setWhole(true)}>
-          Show all {numberText(String(value).length)} characters
+          Show all {numberText((typeof value === 'string' ? value : text).length)} characters
         </button>
       )}
     </>
@@ -63,24 +65,22 @@ function Leaf({ value }: Pick<ValueProps, 'value'>) {
 }
 
 /** Renders its entries only while it is expanded, so a large value costs little. */
-function Branch({ name, value, depth }: ValueProps & { readonly value: object }) {
-  const entries = Object.entries(value);
-  const isList = Array.isArray(value);
+function Branch({ label, branch, depth }: Omit<ValueProps, 'value'> & { readonly branch: ValueBranch }) {
+  const { open: start, close: end, members: entries } = branch;
   const [isOpen, setOpen] = useState(depth === 0 || (depth <= OPEN_DEPTH && entries.length <= OPEN_ENTRIES_MAX));
   const [shown, setShown] = useState(ENTRIES_PER_PAGE);
-  const [start, end] = isList ? '[]' : '{}';
   return (
     <details open={isOpen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>
-        <Name name={name} />
+        <Name label={label} />
         {start}
         {!isOpen && '…'}
-        {!isOpen && end} <span class="count">{countText(entries.length, isList ? 'item' : 'key')}</span>
+        {!isOpen && end} <span class="count">{countText(entries.length, end === ']' ? 'item' : 'key')}</span>
       </summary>
       {isOpen && (
         <div class="json-entries">
-          {entries.slice(0, shown).map(([key, entry]) => (
-            <Value key={key} name={isList ? undefined : key} value={entry} depth={depth + 1} />
+          {entries.slice(0, shown).map((entry, at) => (
+            <Value key={entry.label || at} label={entry.label} value={entry.value} depth={depth + 1} />
           ))}
           {entries.length > shown && (
             <button type="button" class="quiet" onClick={() => setShown(shown + ENTRIES_PER_PAGE)}>

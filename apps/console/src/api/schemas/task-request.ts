@@ -6,7 +6,10 @@ export const taskOptions = optionSchemas;
 const handlerTask = z
   .strictObject({
     handler: z.string().min(1).describe('Name of the handler to run.'),
-    payload: z.unknown().optional().describe('Any JSON value, passed to the handler.'),
+    payload: z
+      .unknown()
+      .optional()
+      .describe('Any JSON value, passed to the handler. A `$reeve` tag stands for a rich value, such as a Date.'),
     ...taskOptions,
   })
   .meta({ id: 'HandlerTaskRequest' });

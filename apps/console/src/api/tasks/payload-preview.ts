@@ -1,7 +1,9 @@
 import { isRecord } from '@reeve/base';
+import { readContent } from '@reeve/base/values';
 import type { TaskSpec } from '@reeve/tasks';
 import { MASK, maskValue, readInput, type TaskMasks } from '@reeve/tasks';
 import { describeEncrypted } from '@reeve/tasks/encrypted';
+import { formatValue } from '@reeve/tasks/value-text';
 
 const PREVIEW_MAX = 160;
 
@@ -15,9 +17,10 @@ export function previewWork(
   if (work.payloadBlob !== undefined) return masks === undefined ? `${work.payloadBlob.preview}…` : MASK;
   const input = readInput({ ...work, payload: maskValue(work.payload, masks?.payload ?? []) });
   if (input === undefined || input === null) return '';
-  if (!isRecord(input)) return truncate(JSON.stringify(input));
-  const fields = Object.entries(input).slice(0, PREVIEW_MAX);
-  return truncate(fields.map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(', '));
+  const content = readContent(input);
+  if (!isRecord(content)) return truncate(formatValue(input));
+  const fields = Object.entries(content).slice(0, PREVIEW_MAX);
+  return truncate(fields.map(([name, value]) => `${name}: ${formatValue(value)}`).join(', '));
 }
 
 function truncate(text: string): string {

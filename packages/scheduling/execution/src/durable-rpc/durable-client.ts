@@ -2,14 +2,13 @@ import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk/in-handler';
 import type { JournalEntry, RunningStep, StepWait, WaitTerms, WakeConditions } from '@reeve/tasks';
-import {
-  type CleanUpStep,
-  type Journal,
-  type JournalAuthor,
-  type LoadedJournal,
-  type Permits,
-  StoreOutageError,
-  type WaitConditions,
+import type {
+  CleanUpStep,
+  Journal,
+  JournalAuthor,
+  LoadedJournal,
+  Permits,
+  WaitConditions,
 } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
@@ -124,11 +123,6 @@ export class DurableClient implements Journal {
       throw misuse(
         answer.code,
         'entry' in request ? `Step ${quoteValue(request.entry.name)}: ${answer.message}` : answer.message,
-      );
-    if (answer.kind === 'suspend' && request.do === 'record')
-      throw new StoreOutageError(
-        { code: 'blob_store_unavailable', until: answer.until },
-        'The blob store is unavailable',
       );
     if (answer.kind === 'suspend') this.suspend({ until: answer.until });
     // Never settle if the attempt was suspended or lost its task. A rejection would run the handler's catch blocks,

@@ -13,7 +13,6 @@ import {
   type TaskId,
   type WaitTerms,
 } from '@reeve/tasks';
-import { PAYLOAD_ENTRY } from '@reeve/tasks/journal';
 import { LazyAbort } from '../attempt/lazy-abort.ts';
 import type { CleanUpStep, JournalAuthor, WaitConditions } from '../durable/journal.ts';
 import { UndoTracker } from '../durable/undo-tracker.ts';
@@ -156,13 +155,11 @@ export class DurableServer {
   }
 
   #record(entry: JournalEntry): Promise<DurableAnswer> {
-    const { store, values, holdsSlot, clock } = this.#options;
+    const { store, values } = this.#options;
     this.#logRetry(entry);
     let stored = this.#delayed === undefined && values.isInline(entry) ? entry : undefined;
-    const onError = ignoreCodes(...(holdsSlot && entry.name === PAYLOAD_ENTRY ? ['blob_store_unavailable'] : []));
     const write = async (): Promise<DurableAnswer> => {
-      stored ??= await values.store(entry, this.#closed.signal).catch(onError);
-      if (stored === undefined) return { kind: 'suspend', until: clock.now() + OUTAGE_DELAY_MS };
+      stored ??= await values.store(entry, this.#closed.signal);
       if ((await store.record(values.admit(stored))) === 'taken') return TAKEN;
       this.undo.observe(stored);
       return DONE;

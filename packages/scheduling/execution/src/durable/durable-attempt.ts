@@ -16,7 +16,7 @@ import { DurableSteps } from './durable-steps.ts';
 import { ABORTED } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
 import { beatOnceCancelled } from './heartbeat.ts';
-import { type Journal, type LoadedJournal, StoreOutageError } from './journal.ts';
+import type { Journal, LoadedJournal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { resolvePayload } from './recorded-payload.ts';
@@ -132,23 +132,14 @@ export class DurableAttempt {
     else await this.restart.commit(this.#attempt, this.#journal);
   }
 
-  /**
-   * Returns the handler's payload, or undefined if the attempt is suspended.
-   * @throws AttemptError
-   */
-  async resolvePayload(schema: Schema | undefined): Promise<unknown> {
+  /** @throws AttemptError */
+  resolvePayload(schema: Schema | undefined): Promise<unknown> {
     const { context, message } = this.#attempt;
     const warn = (text: string) => this.#attempt.logger.warn(text);
     const record = (entry: JournalEntry) => this.#writeOutsideTimeout(() => this.#journal.record(entry));
     const journal = { now: () => this.#journal.now(), record };
     const loaded = this.#loaded;
-    try {
-      return await resolvePayload({ input: context.payload, schema, journal, loaded, attempt: message.attempt, warn });
-    } catch (error) {
-      if (!(error instanceof StoreOutageError)) throw error;
-      this.#suspension = { until: error.facts.until };
-      return undefined;
-    }
+    return resolvePayload({ input: context.payload, schema, journal, loaded, attempt: message.attempt, warn });
   }
 
   /** Pauses the timeout for a write before or after the handler runs, so that a slow one cannot change the outcome. */

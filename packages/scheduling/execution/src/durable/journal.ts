@@ -1,4 +1,3 @@
-import { CodedError } from '@reeve/base';
 import type { JournalEntry, RetryPolicy, RunningStep, WaitTerms, WakeConditions } from '@reeve/tasks';
 import type { CodeStamp, StepLimits, StepWait } from '@reeve/tasks/journal';
 
@@ -30,9 +29,6 @@ export interface WaitConditions extends WakeConditions {
   /** The name of a signal wait, which its answer ends. `signals` then stands only for signals without a `wait`. */
   readonly answerTo?: string;
 }
-
-/** The payload of a task cannot be recorded before `until`. The task has not begun, so it waits without a slot. */
-export class StoreOutageError extends CodedError<{ readonly code: 'blob_store_unavailable'; readonly until: number }> {}
 
 export type CleanUpStep = Pick<JournalEntry, 'name' | 'state' | 'error'>;
 
@@ -85,7 +81,7 @@ export interface Journal {
   reportCleanUp?(step?: CleanUpStep): Promise<void>;
   /** Shows a try as running if it takes long, until the returned function is called. Records nothing. */
   watchStep?(step: RunningStep): () => void;
-  /** Creates or replaces the entry with this name, in one fenced write. @throws StoreOutageError only for the payload */
+  /** Creates or replaces the entry with this name, in one fenced write. */
   record(entry: JournalEntry): Promise<void>;
   /**
    * Decides a signal wait, if it can be decided now: consumes its answer, or the oldest matching signal that was sent before

@@ -1,5 +1,6 @@
+import { STORED_FORMS } from '@reeve/base/values';
 import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk/in-handler';
-import { ReeveError, unwrapResult } from '@reeve/sdk/in-handler';
+import { encodePayload, ReeveError, unwrapResult } from '@reeve/sdk/in-handler';
 import { estimateJsonSize, parseTraceHeaders, type TaskStatus } from '@reeve/tasks';
 import { awaitCancellationNotice } from '../handler/cancellation-notice.ts';
 import { toCallError } from './call-errors.ts';
@@ -158,7 +159,12 @@ export class ChildCalls implements ExchangeHost {
     const mark = childKey === undefined ? byPosition : { key: childKey };
     if (mark === undefined && task.id === undefined) throw refuse('A child requires "childKey", "nth" or an id.');
     const identity = task.id === undefined ? { mark } : { childKey };
-    const request = { do: 'submit', task: { payload: null, ...task }, trace, ...identity } as unknown as ChildRequest;
+    const request = {
+      do: 'submit',
+      task: { ...task, payload: encodePayload(STORED_FORMS, task) },
+      trace,
+      ...identity,
+    } as unknown as ChildRequest;
     const { taskId, how } = (await this.#ask(request)) as ChildPlacement;
     return { child: this.#options.seal({ taskId, how }), taskId, joined: how === 'joined' };
   }

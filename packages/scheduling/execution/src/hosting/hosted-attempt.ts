@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { STORED_FORMS } from '@reeve/base/values';
+import { findMalformedTag, STORED_FORMS } from '@reeve/base/values';
 import { findFinalFailure } from '@reeve/run-log';
 import { durableHandler } from '@reeve/sdk/handlers';
 import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
@@ -191,7 +191,9 @@ export class HostedAttempt implements ExchangeHost {
     this.#attempt.end(failed('worker_lost', 'The console no longer serves the attempt', 'policy'));
   }
 
-  #onEnd(result: AttemptResult): void {
+  #onEnd(ended: AttemptResult): void {
+    const malformed = ended.kind === 'succeeded' ? findMalformedTag(ended.result, 'result') : undefined;
+    const result = malformed === undefined ? ended : failed('result_invalid', malformed, 'never');
     clearTimeout(this.#graceTimer);
     this.#loaded.resolve();
     if (!this.#isClosed) this.#options.onEnd({ ...result, startedAt: this.#options.startedAt });

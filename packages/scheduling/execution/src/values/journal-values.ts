@@ -2,13 +2,7 @@ import { eachLimited, measureJson } from '@reeve/base';
 import { TABLES } from '@reeve/run-log';
 import { type BlobClient, BlobError } from '@reeve/task-store';
 import { findEntryBlob, INLINE_BYTES_MIN, type JournalEntry, type TaskId } from '@reeve/tasks';
-import {
-  INTERRUPTION_ENTRY,
-  isStepEntry,
-  JOURNAL_BYTES_MAX,
-  JOURNAL_ENTRY_BYTES_MAX,
-  PAYLOAD_ENTRY,
-} from '@reeve/tasks/journal';
+import { INTERRUPTION_ENTRY, isStepEntry, JOURNAL_BYTES_MAX, JOURNAL_ENTRY_BYTES_MAX } from '@reeve/tasks/journal';
 
 const DOWNLOADS_IN_FLIGHT = 8;
 /** Errors, small signals and references cannot move to the blob store, so they have room beyond `JOURNAL_BYTES_MAX`. */
@@ -52,7 +46,7 @@ export class JournalValues {
   }
 
   isInline(entry: JournalEntry): boolean {
-    if (entry.value === undefined || !(isStepEntry(entry) || entry.name === PAYLOAD_ENTRY)) return true;
+    if (entry.value === undefined || !isStepEntry(entry)) return true;
     // The first test spares most entries from being measured.
     return (
       this.#blobs.isInline(entry.value, INLINE_BYTES_MIN) || this.#blobs.isInline(entry.value, this.#findRoom(entry))

@@ -73,7 +73,7 @@ export interface SignalWaitOptions<Name extends string = string> {
 /** A signal that a durable handler has received. */
 export interface ReceivedSignal<Payload = unknown, Name extends string = string> {
   readonly name: Name;
-  /** The JSON value that the sender passed. It is not validated. */
+  /** The value that the sender passed. It is not validated. */
   readonly payload: Payload;
 }
 
@@ -140,7 +140,7 @@ type ItemResult<Item> = Item extends TaskHandle<infer Result> ? Result : Item;
  */
 export interface DurableHandlerContext<Input = unknown> extends TaskContext {
   /**
-   * Runs a function and records its result as JSON. A replay returns the recorded result without running the function.
+   * Runs a function and records its result. A replay returns the recorded result without running the function.
    * Rejects with a `StepFailedError` after the last retry.
    *
    * @example

@@ -12,7 +12,7 @@ export interface DurableHandlerParts<Input, Payload, Result> extends Omit<Handle
    * workers must name their release. Default: false, so that a task resumes on any worker.
    */
   readonly pinned?: boolean;
-  /** Runs from the top when the task starts, and again whenever it resumes. The return value is stored as JSON. */
+  /** Runs from the top when the task starts, and again whenever it resumes. The return value is the task's result. */
   run(payload: Payload, context: DurableHandlerContext<NoInfer<Input>>): Result | Promise<Result>;
 }
 

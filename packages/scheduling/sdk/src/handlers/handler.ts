@@ -159,7 +159,7 @@ export interface HandlerParts<Input, Payload, Result> {
   readonly isolate?: boolean;
   /** The maximum number of concurrent attempts of this handler per worker. */
   readonly concurrency?: number;
-  /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
+  /** Runs one attempt. The return value is the task's result, and a thrown error fails the attempt. */
   run(payload: Payload, context: RunContext): Result | Promise<Result>;
 }
 
@@ -190,7 +190,7 @@ export type NamedHandler<Input, Payload, Result> = Handler<Input, Payload, Resul
 
 /**
  * The type that `handler()` returns for a named handler. Calling `run` directly gives its return value; a submitted
- * task gives that value after a JSON round trip.
+ * task gives an equal value.
  */
 export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payload, Result>, 'run'> &
   NamedHandler<Input, Payload, AsStored<Result>>;

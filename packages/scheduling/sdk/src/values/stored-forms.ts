@@ -1,6 +1,6 @@
 /* Applies the codec to the requests and reports of the SDK, `reeve/http` and handlers. It uses nothing of Node. */
 import { isRecord } from '@reeve/base';
-import { type ValueCodec, ValueError } from '@reeve/base/values';
+import { TAG, type ValueCodec, ValueError } from '@reeve/base/values';
 import type { JournalEntry, TaskSpec, TaskStatus } from '@reeve/tasks';
 import { type HandlerCall, isWorkflow } from '@reeve/tasks/workflow-handler';
 import { ReeveError } from '../reeve-error.ts';
@@ -12,7 +12,12 @@ type Convert = ValueCodec['encode'];
 /** @throws ReeveError `invalid_task` */
 export function encodePayload(codec: ValueCodec, call: HandlerCall): unknown {
   try {
-    return convertPayload(call, 'payload', codec.encode) ?? null;
+    return isWorkflow({ work: call })
+      ? convertFields(call.payload, 'payload', {
+          input: codec.encode,
+          workflow: (one, path) => convertDefinition(one, path, toTemplateEncoder(codec)),
+        })
+      : (codec.encode(call.payload, 'payload') ?? null);
   } catch (error) {
     throw toRefusal(error, 'invalid_task');
   }
@@ -30,7 +35,7 @@ export function encodeSignalPayload(codec: ValueCodec, payload: unknown): unknow
 /** @throws ReeveError `invalid_task` */
 export function encodeDefinition(codec: ValueCodec, workflow: unknown): unknown {
   try {
-    return convertDefinition(workflow, 'workflow', codec.encode);
+    return convertDefinition(workflow, 'workflow', toTemplateEncoder(codec));
   } catch (error) {
     throw toRefusal(error, 'invalid_task');
   }
@@ -44,22 +49,26 @@ function toRefusal(error: unknown, code: 'invalid_task' | 'invalid_argument'): u
   return error instanceof ValueError ? new ReeveError({ code }, error.message, { cause: error }) : error;
 }
 
-/** The definition in the payload of a workflow is Reeve's own format, in which only some fields are values. */
-function convertPayload(call: HandlerCall, root: string, convert: Convert): unknown {
-  if (!isWorkflow({ work: call })) return convert(call.payload, root);
-  return convertFields(call.payload, root, {
-    input: convert,
-    workflow: (workflow, path) => convertDefinition(workflow, path, convert),
-  });
+/** A reference such as `{ $from, default: undefined }` has to stay a reference, which has no other key. */
+function toTemplateEncoder({ encode }: ValueCodec): Convert {
+  const tidy = (part: unknown): unknown => {
+    if (!isRecord(part)) return Array.isArray(part) ? part.map(tidy) : part;
+    const fields = Object.entries(part).filter(([key]) => key !== TAG || typeof part.$from !== 'string');
+    return Object.fromEntries(fields.map(([key, field]) => [key, tidy(field)]));
+  };
+  return (value, root) => tidy(encode(value, root));
 }
 
+/** The definition of a workflow is Reeve's own format, in which only some fields are values. */
 function convertDefinition(workflow: unknown, root: string, convert: Convert): unknown {
   const when: Convert = (condition, path) =>
     Array.isArray(condition)
       ? condition.map((one, at) => when(one, `${path}[${at}]`))
       : convertFields(condition, path, { value: convert, equals: convert, not: when, all: when, any: when });
+  const nested: Convert = (run, path) =>
+    convertFields(run, path, { input: convert, workflow: (inner, at) => convertDefinition(inner, at, convert) });
   const task: Convert = (call, path) =>
-    convertFields(call, path, { payload: (_, at) => convertPayload(call as HandlerCall, at, convert) });
+    convertFields(call, path, { payload: isRecord(call) && isWorkflow({ work: call }) ? nested : convert });
   const step: Convert = (fields, path) => convertFields(fields, path, { task, when, each: convert });
   const steps: Convert = (all, path) =>
     convertFields(all, path, Object.fromEntries(Object.keys(all ?? {}).map((name) => [name, step])));

@@ -194,6 +194,9 @@ importers:
       '@oxc-project/runtime':
         specifier: 0.165.1
         version: 0.165.1
+      '@prometheus-io/client':
+        specifier: ^0.16.1
+        version: 0.16.1
       '@types/node':
         specifier: 26.6.13
         version: 26.6.13
@@ -251,9 +254,6 @@ importers:
       pino:
         specifier: ^10.4.0
         version: 10.4.0
-      prom-client:
-        specifier: ^15.1.3
-        version: 15.1.3
       semver:
         specifier: ^7.8.6
         version: 7.8.6
@@ -393,6 +393,9 @@ importers:
 
   apps/cli:
     dependencies:
+      '@prometheus-io/client':
+        specifier: 0.16.1
+        version: 0.16.1
       '@reeve/access':
         specifier: workspace:*
         version: link:../../packages/scheduling/access
@@ -489,9 +492,6 @@ importers:
       pino:
         specifier: 10.4.0
         version: 10.4.0
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
       semver:
         specifier: 7.8.6
         version: 7.8.6
@@ -520,6 +520,9 @@ importers:
 
   apps/console:
     dependencies:
+      '@prometheus-io/client':
+        specifier: 0.16.1
+        version: 0.16.1
       '@reeve/access':
         specifier: workspace:*
         version: link:../../packages/scheduling/access
@@ -559,9 +562,6 @@ importers:
       openid-client:
         specifier: 6.9.1
         version: 6.9.1
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
       zod:
         specifier: 4.7.4
         version: 4.7.4
@@ -611,6 +611,9 @@ importers:
       '@aws-sdk/credential-provider-node':
         specifier: 3.973.8
         version: 3.973.8
+      '@prometheus-io/client':
+        specifier: 0.16.1
+        version: 0.16.1
       '@reeve/access':
         specifier: workspace:*
         version: link:../../packages/scheduling/access
@@ -647,9 +650,6 @@ importers:
       pg:
         specifier: 8.23.1
         version: 8.23.1
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
       zod:
         specifier: 4.7.4
         version: 4.7.4
@@ -837,6 +837,9 @@ importers:
 
   packages/coordination/admin:
     dependencies:
+      '@prometheus-io/client':
+        specifier: 0.16.1
+        version: 0.16.1
       '@reeve/base':
         specifier: workspace:*
         version: link:../../foundation/base
@@ -846,9 +849,6 @@ importers:
       '@reeve/wire':
         specifier: workspace:*
         version: link:../wire
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
     devDependencies:
       '@reeve/testkit':
         specifier: workspace:*
@@ -1034,6 +1034,9 @@ importers:
 
   packages/scheduling/execution:
     dependencies:
+      '@prometheus-io/client':
+        specifier: 0.16.1
+        version: 0.16.1
       '@reeve/access':
         specifier: workspace:*
         version: link:../access
@@ -1061,9 +1064,6 @@ importers:
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
 
   packages/scheduling/fleets:
     dependencies:
@@ -2593,6 +2593,10 @@ packages:
   '@pkgr/core@0.3.6':
     resolution: {integrity: sha512-SEeaJLb3qBNF/OaXnaR1NmmBbFYk1zC0ZH/52fATcRPLFg/p791YrcyFFy44Bo9sLaGuSuLp5Q6axbb/O+v/RA==}
     engines: {node: ^14.18.0 || >=16.0.0}
+
+  '@prometheus-io/client@0.16.1':
+    resolution: {integrity: sha512-XkFPsGFGoSs/UMg/vh0QLDpanl/tsrOV5PLHdpGe8Ho+ir/Llhytr15j6y8ZwLrpIGzK9gTVVpIalA6C4UjUZw==}
+    engines: {node: ^22 || ^24 || >=26}
 
   '@publint/pack@0.1.7':
     resolution: {integrity: sha512-4EDEmvxWtgsCnnVeBvtFIFZtUhPPt1+bA9JrSwU4Sa//6oKtzCSlGGXYJr44OD9aGISymbieJ4mCKHUygUDU+g==}
@@ -4356,10 +4360,6 @@ packages:
   process-warning@5.1.1:
     resolution: {integrity: sha512-oCkNVj4OKnKEcocVBcDfiIugN1/cE6rgfT3nCtzeqZPA8+rIxMaQ0xXzIkGP8Gj2qUaP1UR7uhJ1VD8lUCpzCg==}
 
-  prom-client@15.1.3:
-    resolution: {integrity: sha512-6ZiOBfCywsD4k1BN9IX0uZhF+tJkV8q8llP64G5Hajs4JOeVLPCwpPVcpXy3BwYiUGgyJzsJJQeOIv7+hDSq8g==}
-    engines: {node: ^16 || ^18 || >=20}
-
   prompts@2.4.2:
     resolution: {integrity: sha512-NxNv/kLguCA7p3jE8oL2aEBsrJWgAakBpgmgK6lpPWV+WuOmY6r2/zbAVnP+T8bQlA0nzHXSJSJW0Hq7ylaD2Q==}
     engines: {node: '>= 6'}
@@ -5914,6 +5914,11 @@ snapshots:
     optional: true
 
   '@pkgr/core@0.3.6': {}
+
+  '@prometheus-io/client@0.16.1':
+    dependencies:
+      '@opentelemetry/api': 1.10.0
+      tdigest: 0.1.3
 
   '@publint/pack@0.1.7':
     dependencies:
@@ -7643,11 +7648,6 @@ snapshots:
       ansi-styles: 5.2.0
 
   process-warning@5.1.1: {}
-
-  prom-client@15.1.3:
-    dependencies:
-      '@opentelemetry/api': 1.10.0
-      tdigest: 0.1.3
 
   prompts@2.4.2:
     dependencies:

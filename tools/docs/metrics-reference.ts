@@ -45,7 +45,7 @@ console reports attempts for HTTP workers. Start delays are accurate only if the
   },
 ] as const;
 
-const INTRODUCTION = `[Monitoring](../operations/monitoring.md) explains how to scrape these metrics. Servers also export prom-client's
+const INTRODUCTION = `[Monitoring](../operations/monitoring.md) explains how to scrape these metrics. Servers also export the Prometheus client's
 \`process_*\` and \`nodejs_*\` metrics. To bound cardinality, a process labels the first 100 queues and fleets, 200 handlers and 50 error
 codes by name, and the rest as \`other\`. The label \`namespace\` is repeated as \`reeve_namespace\`.`;
 
@@ -61,7 +61,7 @@ const TYPES: readonly (readonly [RegExp, string])[] = [
 export function metricsReference(): string {
   const files = listPackages()
     .flatMap(listSources)
-    .filter(({ text }) => /from '(?:prom-client|\.\/monitor-value\.ts)'/.test(text));
+    .filter(({ text }) => /from '(?:@prometheus-io\/client|\.\/monitor-value\.ts)'/.test(text));
   const sections = SECTIONS.flatMap(({ title, source, introduction }) => {
     const rows = files
       .filter(({ path }) => source.test(path))

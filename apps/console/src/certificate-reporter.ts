@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import { codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import { type CertificateExpiry, isExpiring, toExpirySample } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { Gauge, type Registry } from 'prom-client';
 import { encodeCertificates, toCertificatesFolder } from './ensemble/console-certificates.ts';
 
 const INTERVAL_MS = 5_000;

@@ -1,3 +1,4 @@
+import type { Registry } from '@prometheus-io/client';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
@@ -11,7 +12,6 @@ import { getSession } from '@reeve/sdk/following';
 import { withoutAudit, withStoredForms } from '@reeve/sdk/reeve';
 import { type OpenTasks, surveyRows } from '@reeve/task-index';
 import { BlobClient } from '@reeve/task-store';
-import type { Registry } from 'prom-client';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';

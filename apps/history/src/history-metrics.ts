@@ -1,7 +1,7 @@
+import { Counter, collectDefaultMetrics, Gauge, Registry } from '@prometheus-io/client';
 import { type CertificateExpiry, toExpirySample } from '@reeve/base/certificates';
 import { HistoryStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks';
-import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { HistorySession } from './history-session.ts';
 
 const READ_MS_MAX = 2_000;

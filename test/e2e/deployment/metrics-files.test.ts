@@ -182,6 +182,20 @@ describe('the alert rules and the dashboard', () => {
   });
 });
 
+(hasPromtool ? test : test.skip)('every process serves the text format, with each series once', async () => {
+  for (const url of urls) {
+    const response = await fetch(url);
+    // Prometheus 3 fails a scrape whose type it does not know.
+    expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
+    const input = await response.text();
+    const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
+    // Exit code 3 only objects to names, such as those of Apache ZooKeeper.
+    expect(status === 0 || status === 3 ? '' : stderr).toBe('');
+    const series: readonly string[] = input.match(/^[^#\n].*(?= \S+$)/gm) ?? [];
+    expect(series.filter((one, at) => series.indexOf(one) !== at)).toEqual([]);
+  }
+});
+
 test('metricsIn() finds the metrics and labels of a query', () => {
   const query =
     'sum by (le, queue) (rate(a_bucket{queue=~"x|y{",b!=""}[5m])) / 0.1 > c_total offset 10m or absent(d == 1)';

@@ -13,7 +13,7 @@ import net from 'node:net';
 import os from 'node:os';
 import timersPromises from 'node:timers/promises';
 import tls from 'node:tls';
-import { Registry } from 'prom-client';
+import { Registry } from '@prometheus-io/client';
 import { SimulationError } from '../simulation-error.ts';
 import { currentProcess, EPOCH_MS, outsideProcess, requireProcess } from './process.ts';
 import { SimSocket } from './socket.ts';

@@ -1,6 +1,6 @@
+import { Gauge, type Registry } from '@prometheus-io/client';
 import type { RunningMaster } from '@reeve/master';
 import { type BackupProblem, type BackupRecord, listBackupProblems } from '@reeve/tasks';
-import { Gauge, type Registry } from 'prom-client';
 
 /** Masters report on backups, because a process that takes them cannot report its own absence. */
 export function watchBackups(registry: Registry, master: Pick<RunningMaster, 'readBackups'>): void {

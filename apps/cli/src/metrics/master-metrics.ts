@@ -1,7 +1,7 @@
+import { Counter, collectDefaultMetrics, Gauge } from '@prometheus-io/client';
 import type { Logger } from '@reeve/base';
 import { BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
-import { Counter, collectDefaultMetrics, Gauge } from 'prom-client';
 import type { Health } from '../processes/parent.ts';
 import { watchBackups } from './master-backup-metrics.ts';
 import { watchOutboxes } from './master-outbox-metrics.ts';

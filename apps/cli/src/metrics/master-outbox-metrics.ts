@@ -1,6 +1,6 @@
+import { Gauge, type Registry } from '@prometheus-io/client';
 import type { RunningMaster } from '@reeve/master';
 import { findCurrentReport, listOutboxProblems, type OutboxProblem, type OutboxState } from '@reeve/tasks';
-import { Gauge, type Registry } from 'prom-client';
 
 /** The primary reports on outboxes, because a relay cannot report its own absence. */
 export function watchOutboxes(registry: Registry, master: Pick<RunningMaster, 'readOutboxes'>): void {
@@ -10,7 +10,7 @@ export function watchOutboxes(registry: Registry, master: Pick<RunningMaster, 'r
     help,
     labelNames: ['namespace', 'outbox'],
     registers: [registry],
-    async collect(this: Gauge) {
+    async collect(this: Gauge<string>) {
       reading ??= master.readOutboxes().finally(() => {
         reading = undefined;
       });

@@ -1,5 +1,5 @@
+import type { Registry } from '@prometheus-io/client';
 import type { Logger } from '@reeve/base';
-import type { Registry } from 'prom-client';
 import { type Health, instructions, type Probe } from '../processes/parent.ts';
 import { metricsAddress, type RawMetrics } from './metrics-options.ts';
 

@@ -1,6 +1,6 @@
+import { Gauge, type Registry } from '@prometheus-io/client';
 import type { BoundedLabels } from '@reeve/execution/metrics';
 import type { TermSurvey } from '@reeve/master';
-import { Gauge, type Registry } from 'prom-client';
 
 /** Task counts per fairness key. They are absent until a task has such a key. */
 export class TenantMetrics {

@@ -1,5 +1,5 @@
+import { Gauge, type Registry } from '@prometheus-io/client';
 import type { MasterCount, TermSurvey } from '@reeve/master';
-import { Gauge, type Registry } from 'prom-client';
 
 /**
  * The gauges behind the alerts about tasks. A counter would hide a rare event from `increase()` when its series first

@@ -1,6 +1,6 @@
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { type BoundedLabels, finishedCounter } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermSurvey } from '@reeve/master';
-import { Counter, Gauge, type Registry } from 'prom-client';
 import { TenantMetrics } from './tenant-metrics.ts';
 import { TermHealthMetrics } from './term-health-metrics.ts';
 

@@ -1,6 +1,6 @@
+import { Counter, collectDefaultMetrics, Histogram } from '@prometheus-io/client';
 import { WorkerMetrics } from '@reeve/execution/metrics';
 import type { AttemptReport, RunningWorker, WorkerReport } from '@reeve/worker';
-import { Counter, collectDefaultMetrics, Histogram } from 'prom-client';
 import type { Health } from '../processes/parent.ts';
 import type { ProcessMetrics } from './serve-metrics.ts';
 

@@ -1,5 +1,5 @@
+import { Counter, collectDefaultMetrics, Gauge, Histogram, type Registry } from '@prometheus-io/client';
 import type { FastifyInstance } from 'fastify';
-import { Counter, collectDefaultMetrics, Gauge, Histogram, type Registry } from 'prom-client';
 import { requireAllQueues } from '../auth/caller.ts';
 import type { ConsoleState } from '../console-state.ts';
 import type { ServerOptions } from './server-options.ts';

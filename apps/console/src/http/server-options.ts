@@ -1,5 +1,5 @@
+import type { Registry } from '@prometheus-io/client';
 import type { Logger } from '@reeve/base';
-import type { Registry } from 'prom-client';
 import type { Guard } from '../auth/guard.ts';
 import type { SignIn } from '../auth/set-up-sign-in.ts';
 import type { ConsoleState } from '../console-state.ts';

@@ -1,7 +1,7 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
-import { Gauge, type Registry, Summary } from 'prom-client';
+import { Gauge, type Registry, Summary } from '@prometheus-io/client';
 
-/** The prom-client default metric for garbage collection time. */
+/** The Prometheus client's default metric for garbage collection time. */
 const COLLECTIONS = 'nodejs_gc_duration_seconds';
 
 /**
@@ -46,8 +46,8 @@ export function exportJavaNames(registry: Registry): void {
   new Collections(registry);
 }
 
-/** Re-exports prom-client's garbage collection count and time. */
-class Collections extends Summary {
+/** Re-exports the Prometheus client's garbage collection count and time. */
+class Collections extends Summary<'gc'> {
   readonly #registry: Registry;
 
   constructor(registry: Registry) {
@@ -60,7 +60,7 @@ class Collections extends Summary {
     this.#registry = registry;
   }
 
-  override async get(): ReturnType<Summary['get']> {
+  override async get(): ReturnType<Summary<'gc'>['get']> {
     const counted = await this.#registry.getSingleMetric(COLLECTIONS)?.get();
     const values = (counted?.values ?? []).flatMap((one) => {
       const { metricName = '', labels, value } = one as typeof one & { readonly metricName?: string };
@@ -75,6 +75,6 @@ class Collections extends Summary {
       type: 'summary',
       aggregator: 'sum',
     };
-    return { ...about, values } as unknown as ReturnType<Summary['get']>;
+    return { ...about, values } as unknown as ReturnType<Summary<'gc'>['get']>;
   }
 }

@@ -1,6 +1,6 @@
+import { Counter, collectDefaultMetrics, Gauge, Registry, Summary } from '@prometheus-io/client';
 import { toExpirySample } from '@reeve/base/certificates';
 import type { CoordinatorReport, MonitorValue } from '@reeve/server';
-import { Counter, collectDefaultMetrics, Gauge, Registry, Summary } from 'prom-client';
 import { exportJavaNames } from './jvm-metrics.ts';
 
 type Metric<K extends MonitorValue['kind']> = Extract<MonitorValue, { kind: K }>;
@@ -96,7 +96,7 @@ export class Metrics {
   }
 }
 
-/** A summary backed by precomputed values. Observing each request in prom-client as well would slow the hot path. */
+/** A summary backed by precomputed values. Observing each request in the library as well would slow the hot path. */
 class PrecomputedSummary extends Summary {
   readonly #about: { readonly name: string; readonly help: string };
   readonly #read: () => Metric<'summary'>;

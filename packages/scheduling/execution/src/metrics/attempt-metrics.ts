@@ -1,4 +1,4 @@
-import { Counter, type Registry } from 'prom-client';
+import { Counter, type Registry } from '@prometheus-io/client';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import type { BoundedLabels } from './bounded-labels.ts';
 import { finishedCounter } from './finished-counter.ts';

@@ -1,4 +1,4 @@
-import { AggregatorRegistry, type Metric, type MetricObject, type Registry } from 'prom-client';
+import { type Metric, type MetricObject, Registry } from '@prometheus-io/client';
 import { ReeveRegistry } from './reeve-registry.ts';
 
 /** A sum visits all earlier counters, so those of stopped workers are summed in groups. */
@@ -19,7 +19,7 @@ export async function retireWorkerMetrics(registry: Registry): Promise<void> {
   if (!live.delete(registry)) return;
   const counted = metrics.filter(({ type }) => String(type) !== 'gauge');
   const all = [...retired, counted];
-  retired = all.length > UNSUMMED_WORKERS_MAX ? [AggregatorRegistry.aggregate(all).getMetricsAsArray()] : all;
+  retired = all.length > UNSUMMED_WORKERS_MAX ? [Registry.aggregate(all).getMetricsAsArray()] : all;
 }
 
 /** The metrics of all workers in this process, summed, in Prometheus text format. */
@@ -28,7 +28,7 @@ export async function processMetrics(): Promise<string> {
   const before = retired;
   const metrics = await Promise.all([...live].map((registry) => registry.getMetricsAsJSON()));
   const merged = new ReeveRegistry();
-  for (const metric of AggregatorRegistry.aggregate([...before, ...metrics]).getMetricsAsArray())
+  for (const metric of Registry.aggregate([...before, ...metrics]).getMetricsAsArray())
     merged.registerMetric(metric as unknown as Metric);
   return merged.metrics();
 }

@@ -1,7 +1,7 @@
-import { Histogram, type HistogramConfiguration } from 'prom-client';
+import { Histogram, type HistogramConfiguration } from '@prometheus-io/client';
 
 type Labels<T extends string> = Partial<Record<T, string>>;
-/** The properties that prom-client sets on every metric. */
+/** The properties that the Prometheus client sets on every metric. */
 type Described = Readonly<Record<'name' | 'help' | 'type' | 'aggregator', string>>;
 
 /** The bucket counts and the sum of one series. */

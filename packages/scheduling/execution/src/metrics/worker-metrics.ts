@@ -1,5 +1,5 @@
+import { Gauge } from '@prometheus-io/client';
 import type { Logger } from '@reeve/base';
-import { Gauge } from 'prom-client';
 import type { RunningWorker, WorkerReport } from '../worker/running-worker.ts';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import { AttemptMetrics } from './attempt-metrics.ts';

@@ -34,6 +34,7 @@ export function RunFacts({ task: { taskId, spec, status, retried } }: { readonly
                 </a>
               ),
             ],
+            ['Encryption key', spec.encryptionKeyId],
             ['Start within', spec.startWithinMs && durationText(spec.startWithinMs)],
             ['Deadline', spec.deadlineMs && durationText(spec.deadlineMs)],
             ['Delivery', repeat === 'once' ? 'At most once' : undefined],

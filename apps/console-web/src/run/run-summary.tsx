@@ -111,7 +111,8 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
     );
   }
   const startsAt = earliestStart(task);
-  const isSuspended = (status === 'sleeping' || status === 'signal') && reason?.code !== 'awaiting_blob';
+  const isHeldUp = reason?.code === 'awaiting_blob' || reason?.code.startsWith('encryption_') === true;
+  const isSuspended = (status === 'sleeping' || status === 'signal') && !isHeldUp;
   const isExplained = isSuspended ? retry?.suspended?.steps !== undefined : reason?.code !== 'not_due';
   const title = isSuspended ? (
     <Suspension of={retry?.suspended ?? {}} now={now} />

@@ -1,5 +1,7 @@
 /* Encrypts the payload of a task. It uses nothing of Node. */
+
 import { isRecord } from '@reeve/base';
+import { TAG } from '@reeve/base/values';
 import { isEncrypted, toEncryptedValue } from '@reeve/tasks/encrypted';
 import { type HandlerCall, isWorkflow } from '@reeve/tasks/workflow-handler';
 import { quoteValue } from '../submit/argument-checks.ts';
@@ -151,7 +153,11 @@ function mapLiterals(value: unknown, replace: Replace): unknown {
   if (!hasReference(value)) return replace(value);
   if (Array.isArray(value)) return value.map((item) => mapLiterals(item, replace));
   const record = value as Readonly<Record<string, unknown>>;
-  return mapFields(record, isReference(record) ? ['default'] : Object.keys(record), replace);
+  return mapFields(
+    record,
+    isReference(record) ? ['default'] : Object.keys(record).filter((name) => name !== TAG),
+    replace,
+  );
 }
 
 function hasReference(value: unknown): boolean {

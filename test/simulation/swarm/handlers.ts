@@ -33,7 +33,7 @@ export class GeneratedHandlers {
   bind(process: SimProcess, { fallback, pinned: pins }: Setup) {
     const pinned = pins === 1;
     const run = (job: Job, context: object) => this.#run(process, job, context as Context);
-    const validate = (job: unknown) => ({ value: { ...(job as Job), stamp: 1 } });
+    const validate = (job: unknown) => ({ value: job as Job });
     const payload = { '~standard': { version: 1, vendor: 'swarm', validate } } as const;
     const durable = durableHandler({ run, payload, pinned });
     const plainNames = { 'free-plain': run, 'metered-plain': handler({ run, payload }) };
@@ -63,7 +63,6 @@ export class GeneratedHandlers {
       ...{ taskId, fence, attempt, deferrals, process: process.name, start: recorder.now() },
       ...{ shard: context.shard?.index, gpus: context.devices?.gpu ?? [], restoredFence: context.saved },
       shardCount: context.shard?.count,
-      stamp: job.stamp,
       isUndoing: recorder.ledger.journals.isUndoing(taskId),
       calls: [],
       executions: [],

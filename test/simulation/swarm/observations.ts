@@ -15,8 +15,6 @@ export interface Job {
   readonly isAttached?: boolean;
   /** Whether its parent has submitted it with an `undo`. */
   readonly hasUndo?: boolean;
-  /** A default that the schema of a durable handler adds. */
-  readonly stamp?: number;
 }
 
 export interface Abort extends Moment {
@@ -81,8 +79,6 @@ export interface Pass {
   readonly gpus: readonly string[];
   /** The fence of the attempt whose checkpoint it received. */
   readonly restoredFence: unknown;
-  /** The generated default in its payload. */
-  readonly stamp?: number | undefined;
   /** Whether the task was undoing its steps, so that the pass only collects and runs undos. */
   readonly isUndoing: boolean;
   readonly start: Moment;

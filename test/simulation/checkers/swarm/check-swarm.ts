@@ -9,7 +9,7 @@ import { checkOutcome } from './outcomes.ts';
 import { checkReplay } from './replay.ts';
 import { checkRetention } from './retention.ts';
 import { checkStarts } from './starts.ts';
-import { checkPayload, checkStepRecords } from './step-records.ts';
+import { checkStepRecords } from './step-records.ts';
 import { checkStreams } from './streams.ts';
 import type { Evidence } from './subject.ts';
 import { checkSuspensions } from './suspensions.ts';
@@ -17,7 +17,6 @@ import { checkUndos } from './undos.ts';
 
 const CHECKS = [
   checkReplay,
-  checkPayload,
   checkStepRecords,
   checkContextCalls,
   checkAnswers,

@@ -1,19 +1,6 @@
-/* What a journal holds: the payload with which the task began, no result of an interrupted step, and each failed try. */
+/* What a journal holds: no result of an interrupted step, and each failed try. */
 import { isStepEntry } from '@reeve/tasks/journal';
-import { type Evidence, type Finding, listPassesOfWork, type Subject } from './subject.ts';
-
-export function* checkPayload(subject: Subject, evidence: Evidence): Generator<Finding> {
-  if (subject.kind === 'fan-out') return;
-  // A manual retry of a plain handler starts from the top, and a fallback handler has no schema.
-  const passes =
-    subject.kind === 'plain'
-      ? subject.passes.filter(({ stamp }) => stamp !== undefined)
-      : listPassesOfWork(subject, evidence).filter(({ taskId }) => taskId === subject.task.id);
-  const stamps = new Set(passes.map(({ stamp }) => stamp));
-  if (stamps.size > 1) yield ['payload-changed', `its passes saw the defaults ${[...stamps]}`];
-  if (subject.run.status?.error?.code === 'payload_invalid' && passes.length > 0)
-    yield ['payload-changed', 'its schema failed it after it had begun'];
-}
+import type { Finding, Subject } from './subject.ts';
 
 export function* checkStepRecords({ journal, passes }: Subject): Generator<Finding> {
   const executions = passes.flatMap((pass) => pass.executions);

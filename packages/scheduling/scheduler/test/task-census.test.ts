@@ -72,18 +72,22 @@ test('TaskCensus discards the outcome of a task that ran again during the read',
 });
 
 test.each([
-  ['in the marked transaction', { mark: 7, zxid: 7, spec: {} }, 'succeeded'],
-  ['in another transaction', { mark: 7, zxid: 8, spec: {} }, 'failed'],
-  ['on a server without zxids', { mark: -1, zxid: -1, spec: {} }, 'failed'],
-  ['of a task with a retention time', { mark: 7, zxid: 7, spec: { retainMs: { succeeded: 0 } } }, 'failed'],
-])('TaskCensus reads a status unless a success mark says enough: %s', (_, { mark, zxid, spec }, state) => {
+  ['between the marks', { before: ['w'], spec: {} }, 'succeeded'],
+  ['after the second mark', { before: ['w', 'w'], spec: {} }, 'failed'],
+  ["between another worker's marks", { before: ['v'], spec: {} }, 'failed'],
+  ['after a reconnect that cut off the second mark', { before: ['w', 'listing'], spec: {} }, 'failed'],
+  ['of a task with a retention time', { before: ['w'], spec: { retainMs: { succeeded: 0 } } }, 'failed'],
+])('TaskCensus reads a status unless the success marks say enough: %s', (_, { before, spec }, state) => {
   const tree = new FakeTree();
   tree.worker('w');
   tree.submit(idOf(1), spec);
   tree.read();
   tree.assign(idOf(1), 'w');
-  tree.cluster.apply({ type: 'data_changed', path: tree.layout.assignmentsOf('w'), zxid: mark });
-  tree.cluster.apply({ type: 'created', path: tree.layout.status(idOf(1)), zxid });
+  for (const step of before) {
+    if (step === 'listing') tree.cluster.list({ kind: 'cancel', bucket: 0 }, []);
+    else tree.cluster.apply({ type: 'data_changed', path: tree.layout.assignmentsOf(step) });
+  }
+  tree.cluster.apply({ type: 'created', path: tree.layout.status(idOf(1)) });
   expect(count(tree)).toEqual({ default: { [state]: 1 } });
 });
 

@@ -29,7 +29,7 @@ export interface CompletionWrite {
   readonly layout: Layout;
   readonly completions: readonly OwnedCompletion[];
   readonly prefix?: readonly TransactionPart[];
-  /** Added to a multi whose statuses are all plain successes. The primary then counts them without reading them. */
+  /** Begins and ends a multi whose statuses are all plain successes. The primary then counts them without reading them. */
   readonly successMark?: TransactionPart | undefined;
 }
 
@@ -133,13 +133,14 @@ function groupByBatch(items: readonly Item[]): readonly (readonly number[])[] {
  */
 async function writeGroup(target: Target, items: readonly Item[]): Promise<Refusals> {
   const { client, layout, options } = target;
-  const prefix = buildPrefix(target, items);
+  const suffix = findMarks(target, items);
+  const prefix = [...(target.prefix ?? []), ...suffix];
   const [first] = items;
   if (first?.completion.batch !== undefined && first.form === 'create') {
     const check = { op: 'check', path: layout.batch(first.workerId, first.completion.batch) } as const;
     const toParts = (item: Item) => addRestart(layout, item, [outcomePart(layout, item)]);
     try {
-      return await writeMulti(client, { items, toParts, prefix: [...prefix, check] }, options);
+      return await writeMulti(client, { items, toParts, prefix: [...prefix, check], suffix }, options);
     } catch (error) {
       const facts = failedMultiPart(error);
       if (facts?.failedPart !== prefix.length || facts.code !== 'no_node') throw error;
@@ -151,7 +152,7 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
       outcomePart(layout, item),
       { op: 'delete', path: layout.assignment(item.workerId, item.completion.taskId) },
     ]);
-  return writeMulti(client, { items, toParts, prefix }, options);
+  return writeMulti(client, { items, toParts, prefix, suffix }, options);
 }
 
 /** The request may come last: the primary reads the retry record before it assigns the task, and has seen the request by then. */
@@ -162,10 +163,10 @@ function addRestart(layout: Layout, { completion }: Item, parts: TransactionPart
   return parts;
 }
 
-function buildPrefix({ prefix = [], successMark }: Target, items: readonly Item[]): readonly TransactionPart[] {
+function findMarks({ successMark }: Target, items: readonly Item[]): readonly TransactionPart[] {
   const statuses = items.filter(({ completion }) => completion.kind === 'final');
   const isMarked = statuses.length >= MARKED_STATUSES_MIN && statuses.every(({ record }) => record.isPlainSuccess);
-  return isMarked && successMark !== undefined ? [...prefix, successMark] : prefix;
+  return isMarked && successMark !== undefined ? [successMark] : [];
 }
 
 function outcomePart(layout: Layout, { completion: { kind, taskId }, form, record }: Item): TransactionPart {

@@ -29,6 +29,8 @@ export interface MultiWrite<T> {
   toParts(item: T): readonly TransactionPart[];
   /** Starts every multi, for example with a fence. If it is rejected, the whole write fails with that error. */
   readonly prefix?: readonly TransactionPart[];
+  /** Ends every multi. If it is rejected, the whole write fails with that error. */
+  readonly suffix?: readonly TransactionPart[];
   /** Sends one multi at a time, so that the items commit in order even when the connection breaks. */
   readonly ordered?: boolean;
   /** Makes `quota_exceeded` the refusal of an item, instead of failing the whole write. */
@@ -39,7 +41,7 @@ export interface MultiWrite<T> {
 
 /** `writeMulti` with its client, and with the fence of a primary. */
 export type WriteItems = <T>(
-  batch: Omit<MultiWrite<T>, 'prefix'>,
+  batch: Omit<MultiWrite<T>, 'prefix' | 'suffix'>,
   options?: RequestOptions,
 ) => Promise<readonly (Refusal | undefined)[]>;
 
@@ -59,7 +61,8 @@ export async function writeMulti<T>(
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
   const permitted = batch.skipsWhenFull === true ? refusalCodesWhenFull : refusalCodes;
   const codes = batch.skipsDenied === true ? new Set([...permitted, 'no_auth']) : permitted;
-  const target = { client, prefix: batch.prefix ?? [], codes, options, refusals, isOrdered: batch.ordered === true };
+  const { prefix = [], suffix = [] } = batch;
+  const target = { client, prefix, suffix, codes, options, refusals, isOrdered: batch.ordered === true };
   const chunks = splitIntoMultis(client, batch);
   if (batch.ordered || batch.items.length <= 1) for (const chunk of chunks) await writeChunk(target, chunk);
   else await eachLimited(chunks, REQUESTS_IN_FLIGHT, (chunk) => writeChunk(target, chunk));
@@ -85,6 +88,7 @@ export function writeOne(
 type Target = {
   readonly client: Coordination;
   readonly prefix: readonly TransactionPart[];
+  readonly suffix: readonly TransactionPart[];
   /** The errors that refuse only their item. */
   readonly codes: ReadonlySet<string>;
   readonly options: RequestOptions | undefined;
@@ -113,6 +117,7 @@ async function tryGroup(target: Target, group: readonly Written[]): Promise<numb
   if (group.length === 0) return undefined;
   const parts = [...target.prefix];
   for (const { parts: own } of group) parts.push(...own);
+  parts.push(...target.suffix);
   try {
     await target.client.multi(parts, target.options);
     return undefined;

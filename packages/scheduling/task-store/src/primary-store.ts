@@ -43,7 +43,7 @@ import { JoinStore } from './join-store.ts';
 import { measureJournal, planJournalDeletes } from './journal-folders.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
 import { NO_VERSION, planFirstPin } from './pin-writes.ts';
-import { readOutlines } from './read-pages.ts';
+import { readDataLengths, readOutlines } from './read-pages.ts';
 import { readAll, toQuietWrite, toRecordResult, toSpecResult } from './read-records.ts';
 import { readWaitingTasks } from './read-waiting-tasks.ts';
 import type { SpecCache } from './spec-cache.ts';
@@ -458,16 +458,24 @@ export class PrimaryStore {
 
   /** Returns the combined size of each task's spec, status, journal, signals and streams. */
   async readSizes(views: readonly TaskView[], options?: RequestOptions): Promise<readonly number[]> {
-    const sizes = views.map(() => 0);
-    await eachLimited(views.entries(), READS_IN_FLIGHT, async ([i, { taskId, hasJournal, hasSignals, hasStreams }]) => {
-      const paths = [this.#layout.task(taskId), this.#layout.status(taskId)];
-      const stats = await Promise.all(paths.map((path) => this.#client.exists(path, options)));
-      const journal =
-        hasJournal || hasSignals || hasStreams
-          ? await measureJournal(this.#client, { layout: this.#layout, taskId }, options)
-          : 0;
-      sizes[i] = stats.reduce((sum, stat) => sum + (stat?.dataLength ?? 0), journal);
-    });
+    const [client, layout] = [this.#client, this.#layout];
+    const measure = (kind: 'task' | 'status') =>
+      readDataLengths(
+        client,
+        views.map(({ taskId }) => layout[kind](taskId)),
+        options,
+      );
+    const [specs, statuses] = await Promise.all([measure('task'), measure('status')]);
+    const sizes = specs.map((bytes, at) => bytes + (statuses[at] ?? 0));
+    await eachLimited(
+      views.entries(),
+      READS_IN_FLIGHT,
+      async ([at, { taskId, hasJournal, hasSignals, hasStreams }]) => {
+        if (!hasJournal && !hasSignals && !hasStreams) return;
+        const journalBytes = await measureJournal(client, { layout, taskId }, options);
+        sizes[at] = (sizes[at] ?? 0) + journalBytes;
+      },
+    );
     return sizes;
   }
 
@@ -479,10 +487,10 @@ export class PrimaryStore {
   }
 
   /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
-  write<T>(batch: Omit<MultiWrite<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
+  write<T>(batch: Omit<MultiWrite<T>, 'prefix' | 'suffix'>, options?: RequestOptions): Promise<Refusals> {
     const { items, toParts, ordered = false, skipsWhenFull = false, skipsDenied = false } = batch;
     const write = { items, toParts, ordered, skipsWhenFull, skipsDenied, prefix: this.#fence } satisfies Required<
-      MultiWrite<T>
+      Omit<MultiWrite<T>, 'suffix'>
     >;
     return this.#fenced(() => writeMulti(this.#client, write, options));
   }

@@ -9,6 +9,8 @@ export const PAGE_BYTES = 4 * 1024 * 1024;
 const WHOLE_BYTES_MAX = 2_048;
 /** A sample takes records of any size until it has read this many bytes, and then only small ones. */
 const SAMPLE_BYTES = 2 * PAGE_BYTES;
+/** So few records are not worth the risk of downloading large ones for their sizes. */
+const STATS_MAX = 8;
 
 /** Consecutive results of a read. */
 export interface Page {
@@ -63,6 +65,29 @@ export async function readFirstOutlines(
   return outlines.every((outline) => outline !== undefined)
     ? outlines
     : (await readAll(client, paths, options)).map(toOutline);
+}
+
+/**
+ * Returns the size of each record, or 0 if it is missing. A server spends more on a request than on a small record, so
+ * records are read in bulk for as long as they are small on average. The others get a request for their stat.
+ */
+export async function readDataLengths(
+  client: Coordination,
+  paths: readonly string[],
+  options?: RequestOptions,
+): Promise<readonly number[]> {
+  const bytesMax = Math.min(PAGE_BYTES, paths.length * WHOLE_BYTES_MAX);
+  const first = await readAll(client, paths.length > STATS_MAX ? paths : [], {
+    ...options,
+    firstLines: true,
+    bytesMax,
+  });
+  const lengths = first.map((result) => ('stat' in result ? result.stat.dataLength : 0));
+  for (const some of chunk(paths.slice(first.length), SMALL_READS_PER_REQUEST)) {
+    const stats = await Promise.all(some.map((path) => client.exists(path, options)));
+    lengths.push(...stats.map((stat) => stat?.dataLength ?? 0));
+  }
+  return lengths;
 }
 
 /** A record of a sample. */

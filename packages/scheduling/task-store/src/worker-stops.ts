@@ -20,11 +20,10 @@ export async function recordWorkerStop(
   { layout, workerId, stop }: { readonly layout: Layout; readonly workerId: string; readonly stop: WorkerStop },
   options?: RequestOptions,
 ): Promise<void> {
-  const parts: TransactionPart[] = [
-    { op: 'check', path: layout.worker(workerId) },
-    { op: 'setData', path: layout.assignmentsOf(workerId), data: Buffer.from(JSON.stringify({ v: 1, stop })) },
-  ];
-  await writeOne(client, parts, options);
+  const data = Buffer.from(JSON.stringify({ v: 1, stop }));
+  const write: TransactionPart = { op: 'setData', path: layout.assignmentsOf(workerId), data };
+  // Twice, because the primary takes the statuses between two writes of this folder for successes.
+  await writeOne(client, [{ op: 'check', path: layout.worker(workerId) }, write, write], options);
 }
 
 /** Returns those of the departed workers that were stopped gracefully. */

@@ -165,6 +165,6 @@ describe('the success mark', () => {
   ])('with %s among the successes is written: %s', async (_, isMarked, completion) => {
     const { names, worker } = busyWorker([a, ...others]);
     await worker.finish([completion, ...others.map(final)]);
-    expect(names.written.includes(mark)).toBe(isMarked);
+    expect([names.written[0], names.written.at(-1)].filter((path) => path === mark)).toHaveLength(isMarked ? 2 : 0);
   });
 });

@@ -90,8 +90,11 @@ export class ClusterState {
   readonly batches = new OpenBatches();
   /** The state of the primary or the standby. */
   listener: ClusterStateListener = noListener;
-  /** The last transaction in which a worker wrote its assignment folder, which marks all its statuses as successes. */
-  #successZxid: number | undefined;
+  /**
+   * The worker whose success marks enclose the current events. They are two writes of its assignment folder in one
+   * transaction. The zxid cannot tell that, because events have none before ZooKeeper 3.9.
+   */
+  #markingWorkerId: string | undefined;
 
   constructor(layout: Layout) {
     this.#layout = layout;
@@ -178,23 +181,25 @@ export class ClusterState {
 
   /** Applies one watch event. */
   apply(
-    { type, path, zxid = -1 }: Pick<WatchedEvent, 'type' | 'path'> & { readonly zxid?: number },
+    { type, path }: Pick<WatchedEvent, 'type' | 'path'>,
     parsed: PathKind | undefined = this.#layout.locate(path),
   ): void {
     if (parsed === undefined) return this.#applyToJournal({ type, path });
     const location = this.#withStoredId(parsed);
     switch (type) {
       case 'created':
+        // No marked transaction creates a task. So a folder that was written once, by hand, misleads only briefly.
+        if (location.kind === 'task') this.#markingWorkerId = undefined;
         this.#created(location);
         if (location.kind === 'retry') this.#written(location);
-        if (location.kind === 'status' && zxid === this.#successZxid) this.#succeeded(location.taskId);
+        if (location.kind === 'status' && this.#markingWorkerId !== undefined) this.#succeeded(location.taskId);
         return this.#endBatched(location);
       case 'deleted':
         return this.#deleted(location);
       case 'data_changed':
         if (location.kind === 'task') this.#specWritten(location.taskId);
-        // ZooKeeper sends no zxid before 3.9.
-        if (location.kind === 'assignments' && zxid > 0) this.#successZxid = zxid;
+        if (location.kind === 'assignments')
+          this.#markingWorkerId = this.#markingWorkerId === location.workerId ? undefined : location.workerId;
         return this.#written(location);
       default:
         return;
@@ -206,6 +211,8 @@ export class ClusterState {
    * order, so earlier events are older than the listing, and later ones are newer.
    */
   list(folder: Folder | JournalFolder, names: readonly string[]): void {
+    // A lost connection may have cut off the second mark. No reply arrives between the events of one transaction.
+    this.#markingWorkerId = undefined;
     if (isJournalFolder(folder)) return this.#listJournals(folder, names);
     if (folder.kind === 'task') this.#unpackBucket(folder.bucket);
     const present = new Set(names);
@@ -351,7 +358,7 @@ export class ClusterState {
 
   #succeeded(taskId: TaskId): void {
     const view = this.task(taskId);
-    if (view !== undefined) this.listener.taskSucceeded?.(view);
+    if (view !== undefined && view.workerId === this.#markingWorkerId) this.listener.taskSucceeded?.(view);
   }
 
   #setFlag(taskId: TaskId, flag: Flag, now: 'there' | 'gone'): void {

@@ -22,7 +22,7 @@ export { hasFailedEarlier, isEarlierOutcome, isResumedFor } from './families/due
 export { FamilyLog, hasBegun, listOwnReleases, loadWorkflows, type TaskLog } from './families/family-log.ts';
 export { type FamilyTask, readFamilyOutlines, readFamilyTask } from './families/family-task.ts';
 export { type FamilyTarget, IdScan, listAllTasks } from './families/id-scan.ts';
-export { type LeftWork, listOpenUndos, readLeftWork } from './families/left-work.ts';
+export { findStraggler, type LeftWork, listOpenUndos, readLeftWork } from './families/left-work.ts';
 export { requireResumable } from './families/needed-tasks.ts';
 export { markPlainParent } from './families/plain-children.ts';
 export { planTaskRetry, type RetryWrite } from './families/plan-task-retry.ts';

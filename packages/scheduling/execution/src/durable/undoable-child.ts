@@ -60,18 +60,28 @@ export async function undoChild(pass: ParentPass, { entry, taskId, undo }: Child
   const { suspender, entries, over } = replay;
   const recorded = entries.find(toUndoName(entry.name));
   if (recorded !== undefined && recorded.state !== 'pending') return recorded;
-  const ask = <T>(verb: 'read_step' | 'read_work') =>
-    suspender.work(() => submitter.call({ do: verb, taskId }) as Promise<T>);
-  const child = await ask<StepTask | undefined>('read_step');
-  const awaitEnd = () =>
-    submitter.callUntilAborted({ do: 'finished', taskId, how: 'submitted' }) as Promise<TaskStatus>;
-  const status = child && (child.status ?? (await suspender.wait({ taskId }, awaitEnd())));
+  const child = await suspender.work(
+    () => submitter.call({ do: 'read_step', taskId }) as Promise<StepTask | undefined>,
+  );
+  const awaitEnd = (id: TaskId, how: 'submitted' | 'found') =>
+    suspender.wait(
+      { taskId: id },
+      submitter.callUntilAborted({ do: 'finished', taskId: id, how }) as Promise<TaskStatus>,
+    );
+  const status = child && (child.status ?? (await awaitEnd(taskId, 'submitted')));
   if (over.aborted) return new Promise(() => {});
   const run = () => steps.undo(entry, undo, { result: status?.result, stepKey: taskId });
   if (status?.outcome === 'succeeded' || recorded !== undefined) return run();
   // Without a task, the submit has failed, or the child has been deleted.
   if (status === undefined) return entry.state === 'succeeded' ? run() : recordNoUndo(replay, entry);
-  const work = await ask<LeftWork>('read_work');
+  const readWork = () =>
+    suspender.work(() => submitter.call({ do: 'read_work', taskId, isForUndo: true }) as Promise<LeftWork>);
+  let work = await readWork();
+  // The work of a child that a plain parent has left running would outlast the undo.
+  for (; work.straggler !== undefined; work = await readWork()) {
+    await awaitEnd(work.straggler, 'found');
+    if (over.aborted) return new Promise(() => {});
+  }
   if (work.hasOpenUndo || status.error?.undoFailed === true)
     return recordNoUndo(replay, entry, `task ${taskId} has an undo that has failed or not run`);
   return work.isInPlace ? run() : recordNoUndo(replay, entry);

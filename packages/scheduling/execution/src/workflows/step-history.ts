@@ -34,6 +34,15 @@ export class StepHistory {
     return this.#requester.request({ do: 'read_work', taskId });
   }
 
+  /** Waits for the children that plain parents have left running in the task, whose work would outlast an undo. */
+  async readFinalWork(taskId: TaskId): Promise<LeftWork> {
+    for (;;) {
+      const work = await this.#requester.request<LeftWork>({ do: 'read_work', taskId, isForUndo: true });
+      if (work.straggler === undefined) return work;
+      await this.#requester.request({ do: 'finished', taskId: work.straggler, how: 'found' });
+    }
+  }
+
   /** Whether a step of this workflow has submitted the task. */
   isOwn(taskId: TaskId): boolean {
     return this.#runLog.record.listLinksTo(taskId).some(({ joined }) => !joined);

@@ -149,7 +149,7 @@ export class UndoSteps {
     if ((await tasks.history.read(taskId)) === undefined) return { kind: 'absent' };
     // A task can outlive the run that submitted it. It may then be cancelled before it begins.
     const status = await tasks.awaitEnd(taskId);
-    const work = status.outcome === 'succeeded' ? undefined : await tasks.history.readWork(taskId);
+    const work = status.outcome === 'succeeded' ? undefined : await tasks.history.readFinalWork(taskId);
     // Only the task can complete its own undo, which it does when it resumes.
     if (work?.hasOpenUndo) return failedToStart(key, `Task ${taskId} has an undo that has failed or not run.`);
     if (work?.isInPlace === false) return { kind: 'absent' };

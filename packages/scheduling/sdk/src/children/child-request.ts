@@ -44,7 +44,7 @@ export type ChildRequest =
   /** Answers a `StepTask`, or nothing for a deleted task. */
   | { readonly do: 'read_step'; readonly taskId: TaskId }
   /** Answers the `LeftWork` of a finished task. */
-  | { readonly do: 'read_work'; readonly taskId: TaskId }
+  | { readonly do: 'read_work'; readonly taskId: TaskId; readonly isForUndo?: true }
   /** Answers the ids of the descendants that are still being cancelled with a finished task. */
   | { readonly do: 'list_stopping'; readonly taskId: TaskId }
   /** Answers the `ChildActivity` of the asking durable task. */

@@ -5,6 +5,7 @@ import { parseRunKey, toRunKey } from '@reeve/run-log';
 import {
   type BlobWaits,
   existAll,
+  findStraggler,
   type LeftWork,
   planStop,
   readFamilyTask,
@@ -203,7 +204,9 @@ export class ChildTasks {
       case 'read_step':
         return this.#readStep(parent, request.taskId, signal);
       case 'read_work':
-        return this.#readWork(request.taskId, signal);
+        return request.isForUndo
+          ? this.#readWorkToUndo(request.taskId, signal)
+          : this.#readWork(request.taskId, signal);
       case 'list_stopping':
         return this.#listStopping(request.taskId);
       case 'read_activity':
@@ -272,6 +275,16 @@ export class ChildTasks {
     const { layout } = this.#handles;
     const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
     return this.#connection.run((client, request) => readLeftWork({ client, layout }, taskId, request), limits);
+  }
+
+  async #readWorkToUndo(taskId: TaskId, signal: AbortSignal): Promise<LeftWork> {
+    const toTarget = shareScan(this.#handles);
+    const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
+    const straggler = await this.#connection.run(
+      (client, request) => findStraggler(toTarget(client), taskId, request),
+      limits,
+    );
+    return { ...(await this.#readWork(taskId, signal)), straggler };
   }
 
   async #addOpenUndo(taskId: TaskId, status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {

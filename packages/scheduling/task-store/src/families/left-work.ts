@@ -5,6 +5,7 @@ import { isInPlace, planUndo } from '@reeve/run-log';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import { FamilyLog, hasBegun, type TaskLog } from './family-log.ts';
 import { readFamilyOutlines, type Target } from './family-task.ts';
+import type { FamilyTarget } from './id-scan.ts';
 
 export interface LeftWork {
   /** Whether it may have had an effect that nothing has reversed. */
@@ -13,6 +14,8 @@ export interface LeftWork {
   readonly hasOpenUndo: boolean;
   /** Whether work in place was cut off, by a timeout, a cancellation or the loss of its worker, and did not end by itself. */
   readonly wasInterrupted: boolean;
+  /** An unfinished child that a plain parent in it has left behind. Only a read for an undo looks for one. */
+  readonly straggler?: TaskId | undefined;
 }
 
 /** The codes of attempts that have ended with their own error. */
@@ -34,6 +37,22 @@ export async function readLeftWork(target: Target, taskId: TaskId, options: Requ
     hasOpenUndo: task.status !== undefined && (task.status.error?.undoFailed === true || listOpenUndos(log).length > 0),
     wasInterrupted: wasInterrupted(log),
   };
+}
+
+/** The children of a plain parent outlive it. Finding them takes a listing of all tasks, if there is such a parent. */
+export async function findStraggler(
+  target: FamilyTarget,
+  taskId: TaskId,
+  options: RequestOptions,
+): Promise<TaskId | undefined> {
+  const [task] = await readFamilyOutlines(target, [taskId], options);
+  const logs = task === undefined ? [] : [await new FamilyLog(target, options).read(task)];
+  for (const { kind, calls } of logs)
+    for (const child of calls.flatMap((call) => call.task ?? [])) {
+      if (child.stored.status !== undefined) logs.push(child);
+      else if (kind === 'plain') return child.taskId;
+    }
+  return undefined;
 }
 
 /** For a task that has not succeeded: lists the calls whose undo has failed or never ran, also in its descendants. */

@@ -30,6 +30,14 @@ describe('outboxRow()', () => {
     expect(spec.notBefore - spec.submittedAt).toBe(3_000_000);
   });
 
+  test('writes encrypted rows that a relay without keys reads', async () => {
+    const encryption = { keys: { a: new Uint8Array(32) }, keyId: 'a' };
+    const payload = { $reeve: 'encrypted', key: 'a' };
+    const { spec } = (parse(await outboxRow('greet', 'x'.repeat(500), { encryption })) as TaskRow).task;
+    expect(spec).toMatchObject({ encryptionKeyId: 'a', work: { payload } });
+    expect(parse(await signalRow(ID, 'go', 1, { encryption }))).toMatchObject({ payload });
+  });
+
   test.each([
     { retries: -1 },
     { queue: 'a b' },

@@ -44,7 +44,7 @@ function search(directory: string, text: string): readonly string[] {
 }
 
 /** Uses every kind of value, with small and large ones. */
-async function runApplication(reeve: Reeve) {
+async function runApplication(reeve: Reeve, whileWaiting: () => Promise<void>) {
   const [card, filler] = [SECRET, randomBytes(150_000).toString('hex') + SECRET];
   const [paid, refused] = [
     await reeve.submit('order', { card, filler, isFirst: true }),
@@ -63,6 +63,7 @@ async function runApplication(reeve: Reeve) {
   await reeve.submit('echo', { card, filler }, { delay: '1h' });
   for (const task of [paid, refused])
     await eventually(async () => (await task.describe()).waits, { what: 'the wait', deadlineMs: 60_000 });
+  await whileWaiting();
   await paid.sendSignal('pay', { card, filler });
   await refused.sendSignal('pay', { card, fails: true });
 
@@ -95,7 +96,13 @@ test('no file of a cluster, of its backup or of its logs has the plaintext of an
   const worker = new TestProcess(command('worker', '--handlers', HANDLERS, '--log-level', 'debug'), { env });
   const reeve = await connect({ connect: site.env.REEVE_CONNECT, encryption: { keyFile, keyId: 'acme' } });
   atTestEnd(() => reeve.close());
-  const { paid, declined } = await runApplication(reeve);
+  const { paid, declined } = await runApplication(reeve, async () => {
+    const checks = await Promise.all([env, site.env].map((own) => run(['check-release', HANDLERS], own)));
+    expect(checks.map(({ json }) => json[0])).toMatchObject([
+      { outcome: 'passed', tasks: 2 },
+      { outcome: 'incomplete', unchecked: 2 },
+    ]);
+  });
   const plain = await site.connect();
   await (await plain.submit('echo', { card: CONTROL, filler: CONTROL.repeat(30_000) })).result();
   await (await plain.submit('decline', { card: CONTROL })).finished();

@@ -400,7 +400,7 @@ function readDate(text: string): Date | undefined {
 /** A browser gets a `Uint8Array`. */
 function readBuffer(text: string): Uint8Array {
   const bytes = Uint8Array.fromBase64(text);
-  return typeof Buffer === 'undefined' ? bytes : Buffer.from(bytes.buffer);
+  return globalThis.Buffer?.from(bytes.buffer) ?? bytes;
 }
 
 function isEntries(value: unknown): value is readonly Entry[] {

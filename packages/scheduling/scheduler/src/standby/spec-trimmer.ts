@@ -9,7 +9,15 @@ export class SpecTrimmer {
   readonly #shared = new Map<string, object>();
 
   trim({ value: spec, czxid, ctime, isDue, requirements: known, bytes }: StoredSpec): StoredSpec {
-    const { tags: _tags, trace: _trace, notify: _notify, schedule: _schedule, by: _by, ...kept } = spec;
+    const {
+      tags: _tags,
+      trace: _trace,
+      notify: _notify,
+      schedule: _schedule,
+      by: _by,
+      encryptionKeyId: _key,
+      ...kept
+    } = spec;
     const work: Work =
       spec.work.kind === 'handler' ? { kind: 'handler', handler: spec.work.handler, payload: null } : ANY_COMMAND;
     const { requirements, ...common } = this.#share({

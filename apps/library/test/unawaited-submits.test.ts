@@ -2,7 +2,6 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { handler, type RunContext, type Schema } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
-import { z } from 'zod';
 import { runHandler, startReeve } from '../src/testing.ts';
 
 /** Like a slow upload, its validation outlasts the parent's handler. */
@@ -26,8 +25,10 @@ test.each([
 });
 
 test('a submit that fails after its handler has returned is logged, and does not fail the parent', async () => {
-  const child = handler({ name: 'count', payload: z.number(), run: () => {} });
-  const parent = (_: unknown, { submit }: RunContext) => void submit(child, 'text' as never);
+  const validate = () => setImmediate({ issues: [{ message: 'wrong' }] });
+  const payload: Schema = { '~standard': { version: 1, vendor: 'test', validate } };
+  const child = handler({ name: 'count', payload, run: () => {} });
+  const parent = (_: unknown, { submit }: RunContext) => void submit(child, 'text');
   const run = await runHandler(handler({ run: parent }), null);
   expect(run).toMatchObject({ outcome: 'succeeded', log: expect.stringContaining('Invalid payload') });
 });

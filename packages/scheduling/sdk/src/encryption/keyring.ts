@@ -155,14 +155,22 @@ export function requireKeyId(
 }
 
 function readVariables(): EncryptionOptions | undefined {
-  const variables = globalThis.process?.env;
-  const [keyFile, keyId] = [variables?.[KEY_FILE_VARIABLE] || undefined, variables?.[KEY_ID_VARIABLE] || undefined];
+  const [keyFile, keyId] = [readVariable(KEY_FILE_VARIABLE), readVariable(KEY_ID_VARIABLE)];
   if (keyId !== undefined) requireKeyId(keyId, KEY_ID_VARIABLE);
   if (keyFile !== undefined) return { keyFile, keyId };
   if (keyId === undefined) return undefined;
   throw invalidArgument(
     `${KEY_ID_VARIABLE} is set, but ${KEY_FILE_VARIABLE} is not. Set it to the file with the keys.`,
   );
+}
+
+function readVariable(name: string): string | undefined {
+  try {
+    return globalThis.process?.env[name] || undefined;
+  } catch {
+    // Deno throws without the permission, and `reeve/http` must run with none but the network.
+    return undefined;
+  }
 }
 
 function toFindKey({ keys, keyFile }: EncryptionOptions): FindKey {

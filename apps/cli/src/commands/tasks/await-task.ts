@@ -1,4 +1,5 @@
 import type { CallOptions, TaskHandle, TaskReport, TaskStatus } from '@reeve/sdk';
+import { findUnusableKey } from '@reeve/sdk/encryption';
 import { isOutputTruncated } from '@reeve/tasks/truncated-output';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -38,12 +39,25 @@ async function finalStatus(output: Output, { task, wait }: Awaiting): Promise<Ta
   const onReport = output.format === 'text' ? { onReport: ({ progress }: TaskReport) => bar.show(progress) } : {};
   void explainWaiting(notes, { task: () => task, name: () => `task ${task.taskId}`, over: done.signal, ...onReport });
   try {
-    return await task.finished(wait);
+    return await awaitStatus(notes, { task, wait });
   } catch (error) {
     throw explainEarlyExit(error, { tasks: [task], timeoutMs: wait.timeoutMs });
   } finally {
     done.abort();
     bar.stop();
+  }
+}
+
+/** Without the key, the result stays encrypted. An error would invite the operator to repeat a task that has succeeded. */
+export async function awaitStatus(notes: Pick<Output, 'note'>, { task, wait }: Awaiting): Promise<TaskStatus> {
+  try {
+    return await task.finished(wait);
+  } catch (error) {
+    const keyId = findUnusableKey(error);
+    const status = keyId === undefined ? undefined : (await task.describe({ signal: wait.signal })).status;
+    if (status === undefined) throw error;
+    notes.note(`Warning: the result of task ${task.taskId} stays encrypted. Reading it requires the key "${keyId}".`);
+    return status;
   }
 }
 

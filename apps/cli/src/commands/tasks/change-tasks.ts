@@ -10,6 +10,7 @@ import { defined } from '../../input/defined.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { formatRetryPlan } from '../../output/retry-plan.ts';
 import { changeEach } from '../change-each.ts';
+import { awaitStatus } from './await-task.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
 import { explainEarlyExit } from './early-exit.ts';
 import { pickRetryFlags } from './retry-flags.ts';
@@ -36,7 +37,7 @@ export async function cancelTasks(context: Context, ids: readonly string[], raw:
   return changeTasks(context, ids, async (task) => {
     await task.cancel({ signal, by, ...defined({ reason, cascade, force }) });
     if (waitTimeoutMs === undefined) return 'cancel requested';
-    const ended = task.finished({ signal, timeoutMs: waitTimeoutMs }).catch((error) => {
+    const ended = awaitStatus(context.output, { task, wait: { signal, timeoutMs: waitTimeoutMs } }).catch((error) => {
       throw explainEarlyExit(error, { tasks: [task], timeoutMs: waitTimeoutMs });
     });
     return (await ended).outcome;

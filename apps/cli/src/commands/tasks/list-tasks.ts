@@ -1,5 +1,5 @@
 import type { Reeve, TaskSummary } from '@reeve/sdk';
-import { getSession, listWithArchived, MatchingTasks } from '@reeve/sdk/changing';
+import { decryptPage, getSession, listWithArchived, MatchingTasks } from '@reeve/sdk/changing';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -26,7 +26,9 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
   return withReeve(context, async (reeve) => {
     for (let left = raw.limit; left > 0 && !signal.aborted;) {
       const query = { filter, limit: Math.min(left, PAGE_MAX), before };
-      const { tasks, next, incomplete } = await listWithArchived(getSession(reeve), query, { signal });
+      const session = getSession(reeve);
+      const page = await listWithArchived(session, query, { signal });
+      const { tasks, next, incomplete } = await decryptPage(session.connection, page);
       if (incomplete !== undefined && !hasWarned) output.note(`Warning: ${incomplete.message}`);
       hasWarned ||= incomplete !== undefined;
       await print(context, reeve, tasks);

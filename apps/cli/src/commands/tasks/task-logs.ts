@@ -8,7 +8,7 @@ import {
   streamAttemptLog,
 } from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
-import { type Keys, keepEncrypted } from '@reeve/sdk/encryption';
+import { decryptRecord, type Keys, keepEncrypted } from '@reeve/sdk/encryption';
 import { getSession } from '@reeve/sdk/following';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { findRecordedAttempt, isSuspended, splitAttempts } from '@reeve/tasks/resumptions';
@@ -49,7 +49,7 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
     for (let attempt = raw.attempt ?? Math.max(1, started); ; attempt += 1) {
       const report = await log.show(attempt, raw.follow === true ? 'to its end' : 'so far');
       if (report === undefined) return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;
-      output.note(describeAttempt(report, attempt));
+      output.note(describeAttempt(await decryptRecord(keyring, report, 'keep'), attempt));
       const isFinished = report.status !== undefined && attempt >= splitAttempts(report).attempts;
       if (raw.follow !== true || raw.attempt !== undefined || isFinished) return EXIT_CODES.ok;
     }

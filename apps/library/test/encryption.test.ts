@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { connect, durableHandler, type EncryptionOptions, handler, newTaskId, type TaskHandle } from '@reeve/sdk';
+import { getSession, listReceivedKeys } from '@reeve/sdk/changing';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startReeve, type TestReeve } from '../src/testing.ts';
 import { runWorker } from '../src/worker.ts';
@@ -134,6 +135,72 @@ test('after a rotation, a repeated submit finds its task, and signals reach a ta
   ]);
   const { entries } = await server.reeve.task(sent.taskId).steps();
   expect(entries.at(-1)?.signal?.payload).toMatchObject({ key: 'old' });
+});
+
+test('a signal with a wrong key under the right id is refused, and leaves its task unharmed', async () => {
+  const [reeve, wrong] = [await open(), await open({ keys: { old: keys.new }, keyId: 'old' })];
+  const task = await reeve.submit(approve, 'a', { queue, unique: 'wrong' });
+  const flow = await reeve.workflows.submit('wait', { steps: { go: { signal: 'go' } } }, undefined, { queue });
+  const refusal = { code: 'decryption_failed', facts: { encryptionKeyId: 'old' } };
+  for (const { taskId } of [task, flow])
+    await expect(wrong.task(taskId).sendSignal('go', 'no')).rejects.toMatchObject(refusal);
+  const signal = { name: 'go', payload: 'no' };
+  await expect(wrong.submit(approve, 'b', { queue, unique: 'wrong', signal })).rejects.toMatchObject(refusal);
+  await work({ approve }, { keys });
+  await task.sendSignal('go', 'yes');
+  expect(await task.result()).toEqual(['a!', 'yes']);
+});
+
+test('the key of a joining signal is listed, and its task waits for that key by name', async () => {
+  const [before, after] = [await open(), await open({ keys, keyId: 'new' })];
+  const submit = (unique: string) => before.submit(approve, 'a', { queue, unique });
+  const [paid, poked] = [await submit('paid'), await submit('poked')];
+  await after.submit(approve, 'b', { queue, unique: 'paid', signal: { name: 'go', payload: 1 } });
+  await after.submit(approve, 'b', { queue, unique: 'poked', signal: { name: 'other' } });
+  const listKeys = async () => {
+    const found = await listReceivedKeys(getSession(server.reeve), [paid.taskId, poked.taskId], {});
+    return [paid, poked].map(({ taskId }) => [...new Set(found.get(taskId))]);
+  };
+  expect(await listKeys()).toEqual([['new'], ['new']]);
+  const lacking = await work({ approve }, { keys: { old: keys.old, new: keys.old } });
+  await waitsFor(paid, 'encryption_key_missing');
+  await lacking.drain();
+  expect((await paid.describe()).reason?.message).toContain('"new"');
+  await work({ approve }, { keys });
+  expect(await paid.finished()).toMatchObject({ result: ['a!', 1], attempts: 1 });
+  expect(await listKeys()).toEqual([['new'], ['new']]);
+});
+
+test('a parent replays without the key of a child whose result it has, and a plain one waits for it', async () => {
+  const reeve = await open();
+  const parent = durableHandler({
+    name: 'parent',
+    run: async (payload: string, { submit, step, waitForSignal }) => {
+      const child = await submit(echo, 'covered', { queue, childKey: 'a', encryptionKeyId: 'new' });
+      const result = await child.result().catch(() => 'not covered');
+      await step('charge', () => payload);
+      await waitForSignal('go');
+      return result;
+    },
+  });
+  const first = await work({ parent, echo }, { keys });
+  const [encrypted, plain] = [
+    await reeve.submit(parent, 'a', { queue }),
+    await server.reeve.submit(parent, 'b', { queue }),
+  ];
+  for (const task of [encrypted, plain])
+    await eventually(async () => (await task.describe()).waits, { what: 'the wait' });
+  await first.drain();
+  const erased = await work({ parent }, { keys: { old: keys.old } });
+  for (const task of [encrypted, plain]) await task.sendSignal('go');
+  expect(await encrypted.result()).toBe('covered');
+  await waitsFor(plain, 'encryption_key_missing');
+  for (const { taskId } of [encrypted, plain])
+    expect(JSON.stringify(await server.reeve.task(taskId).steps())).not.toContain('covered');
+  await erased.drain();
+  await work({ parent }, { keys });
+  // The second attempt resumes the suspension. The hand-backs are none.
+  expect(await plain.finished()).toMatchObject({ result: 'covered', attempts: 2 });
 });
 
 test('a retried parent finds its children and its checkpoint, and a child may have another key', async () => {

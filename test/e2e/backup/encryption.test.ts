@@ -60,7 +60,7 @@ async function runApplication(reeve: Reeve, whileWaiting: () => Promise<void>) {
   await workflow.sendSignal('go', card);
   await reeve.schedules.put('yearly', { cron: '0 0 1 1 *', task: { handler: 'echo', payload: card } });
   const scheduled = await eventually(() => reeve.schedules.run('yearly').catch(() => undefined), { what: 'a run' });
-  await reeve.submit('echo', { card, filler }, { delay: '1h' });
+  await reeve.submit('echo', { card, filler }, { delay: '1h', unique: 'later' });
   for (const task of [paid, refused])
     await eventually(async () => (await task.describe()).waits, { what: 'the wait', deadlineMs: 60_000 });
   await whileWaiting();
@@ -115,10 +115,33 @@ test('no file of a cluster, of its backup or of its logs has the plaintext of an
   const shown = await Promise.all(['get', 'logs'].map((verb) => site.run('tasks', verb, declined.taskId)));
   for (const { json } of shown) expect(JSON.stringify(json)).toContain('[encrypted with key acme]');
   expect(await site.run('tasks', 'get', paid.taskId, '--payload')).toMatchObject({ code: 5 });
+  const rotated = await connect({
+    connect: site.env.REEVE_CONNECT,
+    encryption: { keys: { next: randomBytes(32) }, keyId: 'next' },
+  });
+  atTestEnd(() => rotated.close());
+  await rotated.submit('echo', null, { unique: 'later', signal: { name: 'go', payload: SECRET } });
   expect((await site.run('encryption', 'usage')).json).toEqual([
     { keyId: null, unfinished: 0, finished: 2, archived: 0, schedules: 0 },
     { keyId: 'acme', unfinished: 1, finished: 10, archived: 0, schedules: 1 },
+    { keyId: 'next', unfinished: 1, finished: 0, archived: 0, schedules: 0 },
   ]);
+  for (const [own, text] of [
+    [env, `declined ${SECRET}`],
+    [site.env, '[encrypted with key acme]'],
+  ] as const) {
+    const listed = JSON.stringify((await run(['tasks', 'list', '--handler', 'decline'], own)).json);
+    const logs = new TestProcess(command('tasks', 'logs', declined.taskId), { env: own });
+    await logs.exited;
+    for (const output of [listed, logs.stderr]) {
+      expect(output).toContain(text);
+      expect(output).not.toContain('[reeve:encrypted');
+    }
+  }
+  expect(await site.run('schedules', 'run', 'yearly', '--wait')).toMatchObject({
+    code: 0,
+    json: [{ taskId: expect.any(String), status: { outcome: 'succeeded', result: { key: 'acme' } } }],
+  });
 
   await worker.stop();
   await site.lose();

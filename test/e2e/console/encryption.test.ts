@@ -119,6 +119,8 @@ test('reeve/http encrypts through a console without keys, also across a rotation
   await after.submitAll([{ handler: 'review', payload: { card: SECRET }, id }]);
   await expect(after.submit(review, { card: 'other' }, { id })).rejects.toMatchObject({ code: 'task_exists' });
   expect((await call(`/tasks/${id}/signals/pay`, { payload: SECRET })).status).toBe(409);
+  const wrong = connectHttp({ console: toUrl(web), apiKey, encryption: { keys: { old: keys.new } } });
+  await expect(wrong.task(id).sendSignal('pay', 'wrong')).rejects.toMatchObject({ code: 'decryption_failed' });
   await task.sendSignal('pay', SECRET);
   expect(await task.result()).toEqual({ card: SECRET, payload: SECRET });
   expect(await Array.fromAsync(task.stream('notes'))).toMatchObject([{ value: SECRET }]);
@@ -168,7 +170,7 @@ test('a console gives an HTTP worker ciphertext, takes a task back without a sta
   const worker = await register(web, { encryption: 'optional' });
   const { taskId, fence, ...given } = await worker.take();
   expect(given).toMatchObject({ encryptionKeyId: 'old', payload: { $reeve: 'encrypted' } });
-  await worker.poll({ free: 0, finished: [{ taskId, fence, missingKey: true }] });
+  await worker.poll({ free: 0, finished: [{ taskId, fence, missingKey: 'old' }] });
   const again = await worker.take();
   await worker.poll({
     finished: [{ taskId, fence: again.fence, result: cipher.encryptValue(SECRET), log: cipher.encryptLog('done\n') }],

@@ -142,9 +142,9 @@ export class RemoteWorker {
       logs: this.#logs,
       waits: this.blobWaits,
       lookUpResult,
-      awaitKey: (spec) => {
+      awaitKey: (spec, keyId) => {
         this.#calls.release(spec.taskId);
-        this.#session.awaitKey(spec);
+        this.#session.awaitKey(spec, keyId);
       },
     });
     this.inputs = new TaskInputs({ ...shared, values: this.#session.values, onLoaded: () => this.#notify() });

@@ -23,9 +23,9 @@ export interface TaskReportsOptions {
   readonly references: ValueReferences;
   /** For a result that is repeated because the response was lost: looks up whether it was written. */
   readonly lookUpResult: (taskId: TaskId) => Promise<CompletionResult>;
+  /** Hands back a task for which the worker lacks a key. */
+  readonly awaitKey: (spec: AttemptSpec, keyId: string | undefined) => void;
   /** Fires when this console stops serving the worker. */
-  /** Hands back a task whose key the worker lacks. */
-  readonly awaitKey: (spec: AttemptSpec) => void;
   readonly closed: AbortSignal;
 }
 
@@ -110,10 +110,10 @@ export class TaskReports {
     const { pool, lookUpResult } = this.#options;
     const { taskId, fence } = reported;
     const given = pool.given(taskId, fence);
-    if (given !== undefined && reported.missingKey === true) {
+    if (given !== undefined && reported.missingKey) {
       this.#completions.set(taskId, deferred());
       pool.drop(given);
-      this.#options.awaitKey(given.spec);
+      this.#options.awaitKey(given.spec, reported.missingKey === true ? undefined : reported.missingKey);
     } else if (given !== undefined) {
       pool.markReturned(given);
       this.#options.logs.complete(given.spec, reported.output);

@@ -1,5 +1,6 @@
 import { describeOtherProtocol, PROTOCOL } from '@reeve/base';
 import { hasStrayBlank } from '@reeve/tasks';
+import { isKeyId, KEY_ID_RULE } from '@reeve/tasks/encrypted';
 import * as z from 'zod';
 import { taskOptions } from '../api/schemas/task-request.ts';
 import { exchangeAnswer, exchangeReport } from './exchange-schemas.ts';
@@ -170,9 +171,11 @@ const finished = z.strictObject({
   }),
   returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
   missingKey: z
-    .literal(true)
+    .union([z.literal(true), z.string().refine(isKeyId, KEY_ID_RULE)])
     .optional()
-    .describe('The worker lacks the encryption key, and did not run the task. It waits, and uses no retry.'),
+    .describe(
+      'The id of an encryption key that the worker lacks, or true for that of the task. The task waits, and uses no retry.',
+    ),
   save,
   saveReference,
   writes,

@@ -371,7 +371,8 @@ function decodeTagged(type: string, fields: Fields, mode: Mode): unknown {
     throw new Refusal(`is a malformed undefined. Expected {"${TAG}":"undefined"}.`);
   }
   if (type === 'encrypted') {
-    if (mode === 'check' && size === 3 && typeof fields.key === 'string' && typeof fields.value === 'string')
+    const hasSize = size === (typeof fields.check === 'string' ? 4 : 3);
+    if (mode === 'check' && hasSize && typeof fields.key === 'string' && typeof fields.value === 'string')
       return fields;
     throw new Refusal(
       mode === 'check' ? 'is a malformed encrypted value.' : 'is encrypted, and has not been decrypted.',

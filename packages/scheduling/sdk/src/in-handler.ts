@@ -11,6 +11,7 @@ export type {
   ChildPlacement,
   ChildRequest,
 } from './children/child-request.ts';
+export { findUnusableKey } from './encryption/decrypt.ts';
 export { isInstance } from './handlers/classes.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';

@@ -15,6 +15,7 @@ import { newTaskId } from '../src/submit/task-id.ts';
 
 interface Vectors {
   readonly keys: Readonly<Record<string, string>>;
+  readonly checks: Readonly<Record<string, string>>;
   readonly values: { name: string; json: string; scope?: string; encrypted: EncryptedValue }[];
   readonly undecryptable: { name: string; encrypted: EncryptedValue }[];
   readonly texts: { name: string; encrypted: string; text: string }[];
@@ -40,6 +41,10 @@ describe.each([
     expect(await decryptValue(own, encrypted)).toEqual(JSON.parse(json));
     const data = await (await own.get(encrypted.key)).encrypt(json, scope);
     expect(data === encrypted.value).toBe(scope !== undefined);
+  });
+
+  test.each(Object.entries(vectors.checks))('agrees with the fingerprint of %s', async (id, check) => {
+    expect((await own.get(id)).check).toBe(check);
   });
 
   test.each(vectors.undecryptable)('refuses $name', async ({ encrypted }) => {

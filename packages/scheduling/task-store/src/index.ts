@@ -59,6 +59,7 @@ export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SensitiveStore } from './sensitive-store.ts';
 export { forwardSignals } from './signal-starts/forward-signals.ts';
+export { decodeStartSignal } from './signal-starts/start-signals.ts';
 export { type SignalledSubmit, submitWithSignal } from './signal-starts/submit-with-signal.ts';
 export { type SendResult, type SignalSender, SignalStore } from './signal-store.ts';
 export { specBytes } from './spec-bytes.ts';

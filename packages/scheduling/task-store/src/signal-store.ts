@@ -29,6 +29,7 @@ import {
   type TaskSpec,
   toAnswerName,
 } from '@reeve/tasks';
+import { hasWrongKey } from '@reeve/tasks/encrypted';
 import { toInboxItem } from './audit/inbox-items.ts';
 import { hashEntryName } from './entry-hash.ts';
 import type { FamilyTask } from './families/family-task.ts';
@@ -52,7 +53,7 @@ const ANY_VERSION = -1;
  * many audit entries wait for a primary. `fan_out`: it is a sharded task or a broadcast, which never waits for a signal.
  * `open`: none of these open waits has the signal's `wait` as its name and accepts the signal.
  * `accepted`: the steps of the workflow wait only for these other signals.
- * `taskKeyId`: the payload is not encrypted as the task is.
+ * `taskKeyId`: the payload is not encrypted as the task is. `wrongKeyId`: its key has the right id, but other bytes.
  * `steps_ended`: the steps that wait for this one are over. `renewed` also refuses an answer that has only the name of its wait.
  */
 export type SendResult =
@@ -66,6 +67,7 @@ export type SendResult =
   | BareRefusal
   | { readonly accepted: readonly string[] }
   | { readonly taskKeyId: string | undefined }
+  | { readonly wrongKeyId: string }
   | { readonly open: readonly OpenWait[]; readonly hasLostRace?: true; readonly isReopened?: true };
 
 /** The sender of a signal, for the audit log. */
@@ -81,7 +83,9 @@ interface OutgoingSignal extends ReceivedSignal {
   /** Any other task with the same id counts as unknown. */
   readonly submittedAt?: number | undefined;
   /** The key that encrypts the payload. With `ofSender`, it may differ from that of the task. */
-  readonly encryption?: { readonly keyId: string; readonly ofSender?: boolean } | undefined;
+  readonly encryption?:
+    | { readonly key: string; readonly check: string | undefined; readonly ofSender: boolean }
+    | undefined;
 }
 
 /** The wait that an answer is for. */
@@ -192,7 +196,7 @@ export class SignalStore {
     sending: Sending,
     options: RequestOptions | undefined,
   ): Promise<SendResult | undefined> {
-    const { id, sender, inbox, to: _, isBare, hasClock, submittedAt: wanted, encryption, ...signal } = sending;
+    const { id, sender, inbox, to: _, isBare, hasClock, submittedAt: wanted, encryption: __, ...signal } = sending;
     const layout = this.#layout;
     const folder = layout.signalsOf(taskId);
     const inboxPath = layout.signalAuditInbox(inbox);
@@ -225,9 +229,8 @@ export class SignalStore {
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
-    const hasPayload = signal.payload !== undefined || signal.payloadBlob !== undefined;
-    if (hasPayload && encryption?.keyId !== spec.encryptionKeyId && encryption?.ofSender !== true)
-      return { taskKeyId: spec.encryptionKeyId };
+    const keyRefusal = findKeyRefusal(sending, spec);
+    if (keyRefusal !== undefined) return keyRefusal;
     const bareReceipts = isBare ? [toReceiptName([submittedAt, signal.name, run])] : [];
     if (bareReceipts.some((name) => children.includes(name))) return 'repeated';
     const isAmbiguous = isBare === true || (sending.to !== undefined && sending.to.startedAt === undefined);
@@ -461,6 +464,13 @@ export class SignalStore {
       })
       .sort((a, b) => a.czxid - b.czxid || readSignalPosition(a.path) - readSignalPosition(b.path));
   }
+}
+
+function findKeyRefusal({ payload, payloadBlob, encryption }: OutgoingSignal, spec: TaskSpec): SendResult | undefined {
+  if (payload === undefined && payloadBlob === undefined) return undefined;
+  if (encryption !== undefined && hasWrongKey(encryption, spec)) return { wrongKeyId: encryption.key };
+  const isAccepted = encryption?.key === spec.encryptionKeyId || encryption?.ofSender === true;
+  return isAccepted ? undefined : { taskKeyId: spec.encryptionKeyId };
 }
 
 function isRefusal(route: Route | SendResult): route is SendResult {

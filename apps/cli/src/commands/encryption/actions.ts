@@ -16,6 +16,7 @@ import { dirname } from 'node:path';
 import { codeOf, messageOf } from '@reeve/base';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { type Reeve, ReeveError } from '@reeve/sdk';
+import { getSession, listReceivedKeys } from '@reeve/sdk/changing';
 import { KEY_BYTES, KEY_FILE_VARIABLE, keepEncrypted, readKeyFile, requireKeyId } from '@reeve/sdk/encryption';
 import type { TaskId } from '@reeve/tasks';
 import { usageError } from '../../cli-error.ts';
@@ -115,9 +116,13 @@ async function countKeyUses(reeve: Reeve, signal: AbortSignal): Promise<readonly
   do {
     const { tasks, next, incomplete } = await reeve.tasks.list({}, { limit: PAGE_SIZE, before, signal });
     if (incomplete !== undefined) throw new ReeveError({ code: incomplete.code }, incomplete.message);
-    for (const { spec, status, archived } of tasks)
-      if (spec !== undefined)
-        find(spec.encryptionKeyId)[archived ? 'archived' : status ? 'finished' : 'unfinished'] += 1;
+    const live = tasks.flatMap(({ taskId, archived }) => (archived ? [] : taskId));
+    const received = await listReceivedKeys(getSession(reeve), live, { signal });
+    for (const { taskId, spec, status, archived } of tasks) {
+      if (spec === undefined) continue;
+      for (const keyId of new Set([spec.encryptionKeyId, ...(received.get(taskId) ?? [])]))
+        find(keyId)[archived ? 'archived' : status ? 'finished' : 'unfinished'] += 1;
+    }
     before = next;
   } while (before !== undefined);
   return [...uses.values()].sort((a, b) => (a.keyId ?? '').localeCompare(b.keyId ?? ''));

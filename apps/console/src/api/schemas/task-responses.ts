@@ -226,6 +226,7 @@ const taskSpec = z
     tags: labels.optional(),
     sensitive: z.array(z.string()).optional().describe('The sensitive paths that it was submitted with.'),
     encryptionKeyId: z.string().optional().describe('The key that encrypts its values, errors and logs.'),
+    encryptionKeyCheck: z.string().optional().describe('The fingerprint of that key.'),
     parent: taskId.optional(),
     childKey,
   })

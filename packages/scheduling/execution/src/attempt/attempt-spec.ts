@@ -113,5 +113,6 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     hasStreams: spec.hasStreams,
     hasJournal: spec.hasJournal,
     isEncrypted: spec.encryptionKeyId === undefined ? undefined : true,
+    cipherKeyId: spec.cipher?.keyId,
   };
 }

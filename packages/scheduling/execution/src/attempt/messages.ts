@@ -48,6 +48,8 @@ export interface RunMessage {
   readonly hasJournal?: boolean | undefined;
   /** Its worker encrypts all that it reports, so no text of it may go to the worker's log or to a trace. */
   readonly isEncrypted?: true | undefined;
+  /** Its key, unless the process that has it is an HTTP worker. */
+  readonly cipherKeyId?: string | undefined;
 }
 
 /** Why a worker aborts a running attempt. Only a nested workflow gets `parent_failed`. */

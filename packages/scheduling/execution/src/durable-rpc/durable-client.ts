@@ -124,7 +124,10 @@ export class DurableClient implements Journal {
         answer.code,
         'entry' in request ? `Step ${quoteValue(request.entry.name)}: ${answer.message}` : answer.message,
       );
-    if (answer.kind === 'suspend') this.suspend({ until: answer.until });
+    if (answer.kind === 'suspend') {
+      const { kind: _, ...conditions } = answer;
+      this.suspend(conditions);
+    }
     // Never settle if the attempt was suspended or lost its task. A rejection would run the handler's catch blocks,
     // although the task continues in another attempt.
     return answer.kind === 'done' ? answer.value : new Promise<never>(() => {});

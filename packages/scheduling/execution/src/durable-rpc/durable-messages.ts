@@ -37,8 +37,8 @@ export interface LoadAnswer extends LoadedJournal {
 export type DurableAnswer =
   | { readonly kind: 'done'; readonly value?: number | LoadAnswer | JournalEntry | readonly StepWait[] | undefined }
   | { readonly kind: 'taken' }
-  /** The blob store is unavailable, so the journal cannot be loaded now, or the payload recorded. */
-  | { readonly kind: 'suspend'; readonly until: number }
+  /** The blob store is unavailable, so the journal cannot be loaded now, or the payload recorded. Or a key is missing. */
+  | { readonly kind: 'suspend'; readonly until: number; readonly missingKeyId?: string }
   | {
       readonly kind: 'refused';
       readonly code: 'step_invalid' | 'step_limit' | 'blob_missing' | 'payload_invalid' | 'restart_refused';

@@ -1,6 +1,6 @@
 import { measureJson } from '@reeve/base';
 import { FAILURE_PREFIX } from '@reeve/run-log';
-import { ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
+import { findUnusableKey, ReeveError, type ReeveFacts } from '@reeve/sdk/in-handler';
 import type { Call } from './call.ts';
 import { dropOnError } from './durable-waits.ts';
 import {
@@ -155,7 +155,7 @@ export class ChildOutcomes {
     return fetch({ isRecorded, failure }).then(
       (fetched) => fetched && { stored: { value: fetched.value }, at: failure[1], failure, isRestored: true },
       // The handler must see the recorded failure again, so a failed read of the child fails the attempt instead.
-      (error: unknown) => void this.#replay.fail(error),
+      (error: unknown) => void this.#endPass(error),
     );
   }
 
@@ -166,7 +166,14 @@ export class ChildOutcomes {
   #refuseNewError({ stored, isRestored }: Outcome): void {
     if (isRestored || !('facts' in stored) || FIRST_CALL_ERRORS.has(stored.facts.code)) return;
     const { facts, message } = stored;
-    this.#replay.fail(facts.code === 'blob_missing' ? misuse(facts.code, message) : new ReeveError(facts, message));
+    this.#endPass(facts.code === 'blob_missing' ? misuse(facts.code, message) : new ReeveError(facts, message));
+  }
+
+  /** A key may come back, or be on another worker. A failure would be final, and its undos could not replay either. */
+  #endPass(error: unknown): void {
+    const keyId = findUnusableKey(error);
+    if (keyId === undefined) this.#replay.fail(error);
+    else this.#replay.awaitKey(keyId);
   }
 
   /** Returns undefined if the cancellation comes first. */

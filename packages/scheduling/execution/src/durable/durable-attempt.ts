@@ -255,7 +255,8 @@ export class DurableAttempt {
     const { run: firstRun, retry } = this.#loaded;
     const rewound = this.#entries.find(REWIND_ENTRY)?.value as Readonly<Record<string, number>> | undefined;
     const steps = new DurableSteps(replay, { taskId, run: firstRun, rewound, retry, attempt });
-    const parent = { replay, steps, submitter: attempt.children, taskId, run: firstRun };
+    const encryptionKeyId = attempt.message.cipherKeyId;
+    const parent = { replay, steps, submitter: attempt.children, taskId, run: firstRun, encryptionKeyId };
     const restart = (payload: unknown) => {
       replay.refuseInsideStep('context.restart()');
       return this.restart.createToken(payload);

@@ -7,6 +7,7 @@ import {
   type ChildActivity,
   type ChildPlacement,
   decodeResult,
+  findUnusableKey,
   quoteValue,
   ReeveError,
   type RetryOptions,
@@ -51,6 +52,15 @@ interface SubmitRequest {
   readonly handler: SubmittedHandler;
   readonly payload: unknown;
   readonly options: DurableChildOptions | undefined;
+}
+
+interface ChildKeys {
+  /** The key under which it is submitted. */
+  readonly key: string;
+  /** The one that the handler has passed. */
+  readonly childKey: string;
+  /** Whether it has another encryption key than its encrypted parent. That key may be erased while the parent runs. */
+  readonly hasOwnCipher: boolean;
 }
 
 type Statuses = Readonly<Partial<Record<TaskId, TaskStatus>>>;
@@ -129,9 +139,11 @@ export class DurableChildren {
     const fetch = ({ isRecorded }: KnownOutcome) =>
       isRecorded || record.state === 'begun' || (replay.gate.isOpen && !isHeld() && !stop.aborted) ? place() : admit();
     const onPlaced = ({ order, hasFailed }: Placed) => (hasFailed ? log.receive([childKey], order) : undefined);
+    const { encryptionKeyId: parentKeyId } = this.#parent;
+    const hasOwnCipher = parentKeyId !== undefined && (given.encryptionKeyId ?? parentKeyId) !== parentKeyId;
     return outcomes
       .settle(call, { subject: `submit ${key}`, kind: 'submit', fetch, entry: record.entry, onPlaced })
-      .then((placement) => new DurableChild(this.#parent, { key, childKey }, placement));
+      .then((placement) => new DurableChild(this.#parent, { key, childKey, hasOwnCipher }, placement));
   }
 
   async #place(
@@ -213,15 +225,14 @@ export class DurableChildren {
   }
 
   /**
-   * Handles a submit that was rejected as invalid. If an earlier pass has already created the child, returns it: the
+   * Handles a submit that was rejected as invalid, or for its encryption key. If an earlier pass has already created the child, returns it: the
    * replay's arguments do not matter, and may have become invalid since, such as a delay that is now negative.
    */
   async #findSubmitted(key: string, error: unknown): Promise<ChildPlacement> {
-    const { submitter } = this.#parent;
-    if (!(error instanceof ReeveError && error.code === 'invalid_task')) throw error;
-    const taskId = await findChildId(this.#parent, key);
-    await submitter.call({ do: 'describe', taskId }).catch(() => Promise.reject(error));
-    return { taskId, how: 'found' };
+    const isInvalid = error instanceof ReeveError && error.code === 'invalid_task';
+    if (!isInvalid && findUnusableKey(error) === undefined) throw error;
+    if (!(await hasChild(this.#parent, key).catch(() => false))) throw error;
+    return { taskId: await findChildId(this.#parent, key), how: 'found' };
   }
 
   /** @throws MisuseError */
@@ -248,11 +259,10 @@ export class DurableChildren {
 /** The handle of a durable handler's child. Waiting for it can suspend the parent. */
 class DurableChild extends ChildTask<unknown> {
   readonly #parent: Parent;
-  /** The key under which it is submitted, and the one that the handler has passed. */
-  readonly #keys: { readonly key: string; readonly childKey: string };
+  readonly #keys: ChildKeys;
   #undoing: Promise<void> | undefined;
 
-  constructor(parent: Parent, keys: { readonly key: string; readonly childKey: string }, placement: ChildPlacement) {
+  constructor(parent: Parent, keys: ChildKeys, placement: ChildPlacement) {
     super(placement, parent.submitter, parent.submitter.codec);
     this.#parent = parent;
     this.#keys = keys;
@@ -336,6 +346,9 @@ class DurableChild extends ChildTask<unknown> {
     // A failed undo in a joined task is for that task's submitter to resolve, not for this parent.
     const record = this.joined ? undefined : this.#parent.failedUndos.planRecord(this.taskId, this.key, status);
     if (record !== undefined) await request(replay, record);
+    // A failure is recorded with the order of outcomes, and a retry of the child may replace it.
+    if (this.#keys.hasOwnCipher && !this.joined && state === 'succeeded')
+      await request(replay, () => recordValue(replay, { name, state, value: status }));
     return status;
   }
 
@@ -427,7 +440,9 @@ function readStatuses(
 
 async function hasChild(parent: Parent, key: string): Promise<boolean> {
   const taskId = await findChildId(parent, key);
-  return (await parent.submitter.call({ do: 'describe', taskId }).catch(ignoreCodes('task_unknown'))) !== undefined;
+  const onError = (error: unknown) =>
+    findUnusableKey(error) === undefined ? ignoreCodes('task_unknown')(error) : true;
+  return (await parent.submitter.call({ do: 'describe', taskId }).catch(onError)) !== undefined;
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */

@@ -533,6 +533,11 @@ export class Replay {
     this.#finish({ kind: 'suspended', conditions: { until } });
   }
 
+  /** Ends the pass, because the worker lacks the key of a value that an earlier pass has received. */
+  awaitKey(missingKeyId: string): void {
+    this.#finish({ kind: 'suspended', conditions: { until: this.journal.now(), missingKeyId } });
+  }
+
   #toDueSuspension(): ReplayEnd {
     return { kind: 'suspended', conditions: { until: this.journal.now() } };
   }

@@ -22,6 +22,8 @@ export interface ParentPass {
   readonly taskId: TaskId;
   /** The run from which the ids of children derive. */
   readonly run: number;
+  /** The key of the task, if this worker encrypts its journal. */
+  readonly encryptionKeyId?: string | undefined;
 }
 
 /** Returns the id that a child with this key has, or will have. */

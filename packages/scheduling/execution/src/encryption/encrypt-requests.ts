@@ -2,8 +2,8 @@
  * The edge of encryption in a worker. Its executors and their processes see plaintext. Its session sees only ciphertext,
  * exactly as the session does that a console holds for an HTTP worker.
  */
-import { codeOf, messageOf } from '@reeve/base';
-import { decryptRecord, type Keys, type NodeCipher, type NodeKeyring } from '@reeve/sdk/encryption';
+import { messageOf } from '@reeve/base';
+import { decryptRecord, findUnusableKey, type Keys, type NodeCipher, type NodeKeyring } from '@reeve/sdk/encryption';
 import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import type { FamilyRecord, JournalEntry, StreamWrite, TaskId } from '@reeve/tasks';
 import { toEncryptedValue } from '@reeve/tasks/encrypted';
@@ -11,9 +11,6 @@ import type { AttemptRequests } from '../attempt/attempt-spec.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from '../durable-rpc/durable-messages.ts';
 import { decryptEntry } from './decrypt-inputs.ts';
 import { encryptEntry, encryptError, encryptFamilyEntry } from './encrypt-records.ts';
-
-/** How long a task is suspended if a signal that it has received has a key of its own, and the worker lacks that. */
-const SIGNAL_KEY_DELAY_MS = 30_000;
 
 /** The requests whose answers may have the values or errors of another task. */
 const CHILD_READS: ReadonlySet<ChildRequest['do']> = new Set(['finished', 'describe', 'read_step', 'read_waits']);
@@ -67,7 +64,7 @@ function encryptWrite(write: StreamWrite, cipher: NodeCipher, taskId: TaskId): S
   if (write.kind !== 'chunk' && write.kind !== 'publish') return write;
   // The log of streams recognises a state that a replay publishes again by its hash.
   const scope = write.kind === 'publish' && write.replay !== undefined ? taskId : undefined;
-  return { ...write, json: JSON.stringify(toEncryptedValue(cipher.keyId, cipher.encrypt(write.json, scope))) };
+  return { ...write, json: JSON.stringify(toEncryptedValue(cipher, cipher.encrypt(write.json, scope))) };
 }
 
 function encryptJournalRequest(request: DurableRequest, cipher: NodeCipher): DurableRequest {
@@ -86,8 +83,9 @@ async function decryptJournalAnswer(answer: DurableAnswer, keys: Keys): Promise<
     if (!('entries' in value)) return { kind: 'done', value: await decrypt(value) };
     return { kind: 'done', value: { ...value, entries: await Promise.all(value.entries.map(decrypt)) } };
   } catch (error) {
-    if (codeOf(error) === 'decryption_failed') return { kind: 'unreadable', message: messageOf(error) };
-    return { kind: 'suspend', until: Date.now() + SIGNAL_KEY_DELAY_MS };
+    const missingKeyId = findUnusableKey(error);
+    if (missingKeyId === undefined) return { kind: 'unreadable', message: messageOf(error) };
+    return { kind: 'suspend', until: Date.now(), missingKeyId };
   }
 }
 

@@ -10,6 +10,7 @@ import {
   type TaskId,
   type WorkerOrigin,
 } from '@reeve/tasks';
+import { hasWrongKey } from '@reeve/tasks/encrypted';
 import { abortError, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import { decryptInputs } from '../encryption/decrypt-inputs.ts';
@@ -165,6 +166,8 @@ export class AssignmentIntake {
   /** Downloads large values before the attempt takes a slot, and so before an at-most-once start is recorded. */
   #prepare(active: ActiveAssignment, spec: AttemptSpec, { spec: stored }: AssignedTask, cipher?: NodeCipher): void {
     const { pool } = this.#options;
+    if (cipher && stored.kind === 'found' && hasWrongKey({ key: cipher.keyId, check: cipher.check }, stored.value))
+      return this.#awaitKey(active, 'The worker has another key under this id.');
     if (!this.#values.needsLoad(spec) || pool.wasDelivered?.(spec) === true)
       return this.#decryptAndStart(active, spec, cipher);
     const isOrdered = stored.kind === 'found' && (hasSerialKey(stored.value) || stored.value.unique !== undefined);

@@ -95,6 +95,8 @@ export class HeldAssignments {
 
   /** Records the result of an attempt, after storing it if it is large. */
   ended(active: ActiveAssignment, result: AttemptResult): void {
+    const missingKeyId = result.kind === 'failed' ? result.wake?.missingKeyId : undefined;
+    if (missingKeyId !== undefined) return this.awaitKey(active, missingKeyId);
     const end = this.#durable.ended(active, result);
     if (end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
@@ -180,10 +182,10 @@ export class HeldAssignments {
     else this.writer.finish({ kind: 'retry', taskId, record: deferral ?? NOT_STARTED, batch });
   }
 
-  /** Hands back a task whose handler has not been called, because the worker lacks its key or requires one. */
-  awaitKey(active: ActiveAssignment): void {
+  /** Hands back a task, because the worker lacks a key or requires one. @param keyId default: that of the task */
+  awaitKey(active: ActiveAssignment, keyId?: string): void {
     const { taskId, batch, retryRecord: retry, assignment } = active;
-    const task = { ...active, retry, isCancelled: assignment.cancel === 'requested' };
+    const task = { ...active, retry, keyId, isCancelled: assignment.cancel === 'requested' };
     const record = buildKeyWait(task, { now: this.#registration.clock.now(), random: Math.random });
     active.phase = 'returning';
     this.#release(active);

@@ -188,9 +188,9 @@ export class WorkerSession {
   }
 
   /** Hands back a task for which an HTTP worker lacks the key. */
-  awaitKey(attemptSpec: AttemptSpec): void {
+  awaitKey(attemptSpec: AttemptSpec, keyId: string | undefined): void {
     const active = this.requests.findOpen(attemptSpec);
-    if (active !== undefined) this.#held.awaitKey(active);
+    if (active !== undefined) this.#held.awaitKey(active, keyId);
   }
 
   /** Accepts no new tasks, requeues those that have not started or only wait, and waits until all results are recorded. */

@@ -18,6 +18,7 @@ const IGNORED = [
   'by',
   'sensitive',
   'encryptionKeyId',
+  'encryptionKeyCheck',
   'childKey',
 ] as const;
 /** The fields that only readers and writers of the spec use. */

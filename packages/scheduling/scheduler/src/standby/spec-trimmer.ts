@@ -16,6 +16,7 @@ export class SpecTrimmer {
       schedule: _schedule,
       by: _by,
       encryptionKeyId: _key,
+      encryptionKeyCheck: _check,
       ...kept
     } = spec;
     const work: Work =

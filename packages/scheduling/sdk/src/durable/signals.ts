@@ -15,7 +15,7 @@ import {
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { isStepEntry } from '@reeve/tasks/journal';
-import { toKeyMismatchError } from '../encryption/signals.ts';
+import { toKeyMismatchError, toWrongKeyError } from '../encryption/signals.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
@@ -109,6 +109,7 @@ export function toRefusal(
   }
   if (typeof result === 'string') return toAmbiguityError(result, signal);
   if ('taskKeyId' in result) return toKeyMismatchError(taskId, result.taskKeyId);
+  if ('wrongKeyId' in result) return toWrongKeyError(taskId, result.wrongKeyId);
   if ('accepted' in result) {
     const steps = result.accepted.length === 0 ? 'It has no signal step.' : `Send ${quoteSome(result.accepted)}.`;
     const advice = `${steps} To signal the durable handler of a step, use the id of that step's task.`;

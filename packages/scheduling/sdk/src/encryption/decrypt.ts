@@ -69,6 +69,13 @@ export function decryptBatch<Event extends { readonly type: string }>(
   return isPlain ? events : decryptRecord(keyring, events, 'throw');
 }
 
+/** Returns the id of the key if the error says that this process lacks it, or has a wrong one. */
+export function findUnusableKey(error: unknown): string | undefined {
+  if (!(error instanceof ReeveError)) return undefined;
+  const { code, encryptionKeyId } = error.facts;
+  return code === 'encryption_key_missing' || code === 'decryption_failed' ? encryptionKeyId : undefined;
+}
+
 export function toDecryptionError(keyId: string): ReeveError {
   const advice = 'Check that every process has the same key under this id. Never give an id to another key.';
   const message = `The encryption key ${quoteValue(keyId)} does not decrypt a value that names it.`;

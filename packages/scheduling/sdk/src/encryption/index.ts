@@ -1,5 +1,5 @@
 export { keepEncrypted } from '../connection/session-access.ts';
-export { decryptBatch, decryptRecord, decryptValue, hasCiphertext } from './decrypt.ts';
+export { decryptBatch, decryptRecord, decryptValue, findUnusableKey, hasCiphertext } from './decrypt.ts';
 export {
   type EncryptionOptions,
   getCipher,

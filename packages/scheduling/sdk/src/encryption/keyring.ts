@@ -27,6 +27,8 @@ export interface EncryptionOptions {
 /** AES-256-GCM with one key. `data` is the nonce, the ciphertext and the tag, in base64. */
 export interface Cipher {
   readonly keyId: string;
+  /** See `EncryptedValue.check`. */
+  readonly check: string;
   /** With `scope`, the nonce derives from it and the text, so that a repeated value is recognised without the key. */
   encrypt(text: string, scope?: string): string | Promise<string>;
   /** Throws or rejects if the data is damaged, or is from another key. */
@@ -38,6 +40,9 @@ export const NONCE_BYTES = 12;
 export const TAG_BYTES = 16;
 /** Derives the key for synthetic nonces. */
 export const NONCE_LABEL = 'reeve nonce';
+/** Derives the fingerprint of a key. */
+export const CHECK_LABEL = 'reeve check';
+export const CHECK_BYTES = 6;
 
 export const KEY_FILE_VARIABLE = 'REEVE_ENCRYPTION_KEY_FILE';
 export const KEY_ID_VARIABLE = 'REEVE_ENCRYPTION_KEY_ID';
@@ -48,7 +53,7 @@ const LOOKUP_MS_MAX = 10_000;
 const CACHED_MAX = 10_000;
 
 type FindKey = (keyId: string) => unknown;
-type CreateCipher<C> = (keyId: string, key: Uint8Array<ArrayBuffer>) => C;
+type CreateCipher<C> = (keyId: string, key: Uint8Array<ArrayBuffer>) => C | Promise<C>;
 
 interface Lookup<C> {
   readonly result: Promise<C>;

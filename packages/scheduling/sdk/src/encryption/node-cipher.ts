@@ -9,7 +9,16 @@ import {
 import { toValueJson } from '@reeve/tasks';
 import { type EncryptedValue, toEncryptedValue, toTextToken } from '@reeve/tasks/encrypted';
 import { toDecryptionError } from './decrypt.ts';
-import { type Cipher, type EncryptionOptions, Keyring, NONCE_BYTES, NONCE_LABEL, TAG_BYTES } from './keyring.ts';
+import {
+  CHECK_BYTES,
+  CHECK_LABEL,
+  type Cipher,
+  type EncryptionOptions,
+  Keyring,
+  NONCE_BYTES,
+  NONCE_LABEL,
+  TAG_BYTES,
+} from './keyring.ts';
 
 /** The first token of a text has this many characters, so that the text can be abbreviated without the key. */
 const LEAD_LENGTH = 100;
@@ -24,12 +33,14 @@ let noncesUsed = nonces.length;
 /** The cipher of Node's processes. It is synchronous, because a promise for each value would cost more than the encryption. */
 export class NodeCipher implements Cipher {
   readonly keyId: string;
+  readonly check: string;
   readonly #key: KeyObject;
   readonly #nonceKey: KeyObject;
   readonly #associatedData: Buffer;
 
   constructor(keyId: string, key: Uint8Array) {
     this.keyId = keyId;
+    this.check = createHmac('sha256', key).update(CHECK_LABEL).digest().toString('base64', 0, CHECK_BYTES);
     this.#key = createSecretKey(key);
     this.#nonceKey = createSecretKey(createHmac('sha256', key).update(NONCE_LABEL).digest());
     this.#associatedData = Buffer.from(keyId);
@@ -53,7 +64,7 @@ export class NodeCipher implements Cipher {
 
   /** @param value a stored form */
   encryptValue(value: unknown, scope?: string): EncryptedValue {
-    return toEncryptedValue(this.keyId, this.encrypt(toValueJson(value) ?? 'null', scope));
+    return toEncryptedValue(this, this.encrypt(toValueJson(value) ?? 'null', scope));
   }
 
   /** @throws ReeveError `decryption_failed` */

@@ -12,7 +12,13 @@ export async function encryptSignal(
 ): Promise<unknown> {
   if (keyId === undefined || payload === undefined || isEncrypted(payload)) return payload;
   const cipher = await getCipher(keyring, keyId);
-  return toEncryptedValue(keyId, await cipher.encrypt(JSON.stringify(payload)));
+  return toEncryptedValue(cipher, await cipher.encrypt(JSON.stringify(payload)));
+}
+
+export function toWrongKeyError(taskId: TaskId, keyId: string): ReeveError {
+  const message = `The signal is encrypted with another key than task ${taskId}, although both have the id ${quoteValue(keyId)}.`;
+  const advice = 'Give the sender the key with which the task was submitted. Never give an id to another key.';
+  return new ReeveError({ code: 'decryption_failed', taskId, encryptionKeyId: keyId, advice }, message);
 }
 
 export function toKeyMismatchError(taskId: TaskId, keyId: string | undefined): ReeveError {

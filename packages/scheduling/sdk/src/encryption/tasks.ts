@@ -20,7 +20,7 @@ import type { LargeValues } from '../values/large-values.ts';
 import { decryptBatch, decryptRecord, decryptValue } from './decrypt.ts';
 import { toMissingKeyError } from './keyring.ts';
 import type { NodeKeyring } from './node-cipher.ts';
-import { decryptPayload, encryptPayload, requireSameKey, toCommandError } from './work.ts';
+import { decryptPayload, encryptPayload, findKeyCheck, requireSameKey, toCommandError } from './work.ts';
 
 type Encryptable = Pick<TaskSpec, 'work' | 'encryptionKeyId'>;
 
@@ -46,11 +46,19 @@ export function encryptSpec<Spec extends Encryptable>(
   if (work.kind === 'command') throw toCommandError('A command');
   // Only the rerun of an archived task has a blob by now. Its payload stays as it was stored.
   if (work.payloadBlob !== undefined) return spec;
-  const toSpec = (payload: unknown): Spec =>
-    Object.assign({}, spec, { work: { kind: 'handler', handler: work.handler, payload }, encryptionKeyId: keyId });
+  const toSpec = (payload: unknown, check: string | undefined): Spec =>
+    Object.assign(
+      {},
+      spec,
+      { work: { kind: 'handler', handler: work.handler, payload }, encryptionKeyId: keyId },
+      check !== undefined && { encryptionKeyCheck: check },
+    );
   const cipher = isEncrypted(input) || isWorkflow(spec) ? undefined : keyring?.peek(keyId);
-  if (cipher !== undefined) return toSpec(cipher.encryptValue(input, scope));
-  return encryptPayload(work, { keyring, keyId, scope }).then(toSpec);
+  if (cipher !== undefined) return toSpec(cipher.encryptValue(input, scope), cipher.check);
+  const findOwnCheck = async () => (await keyring?.get(keyId).catch(ignoreCodes('encryption_key_missing')))?.check;
+  return encryptPayload(work, { keyring, keyId, scope }).then(async (payload) =>
+    toSpec(payload, findKeyCheck({ ...work, payload }) ?? (isWorkflow(spec) ? await findOwnCheck() : undefined)),
+  );
 }
 
 /** Compares the plaintext, which differently encrypted payloads may share. Without their keys, they count as different. */

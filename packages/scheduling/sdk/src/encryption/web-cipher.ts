@@ -1,4 +1,13 @@
-import { type Cipher, type EncryptionOptions, fromBase64, Keyring, NONCE_BYTES, NONCE_LABEL } from './keyring.ts';
+import {
+  CHECK_BYTES,
+  CHECK_LABEL,
+  type Cipher,
+  type EncryptionOptions,
+  fromBase64,
+  Keyring,
+  NONCE_BYTES,
+  NONCE_LABEL,
+} from './keyring.ts';
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -8,11 +17,13 @@ const SLICE_BYTES = 8_192;
 /** The cipher of `reeve/http` and `reeve/outbox`, which run wherever Web Crypto does. */
 class WebCipher implements Cipher {
   readonly keyId: string;
+  readonly check: string;
   readonly #secret: Bytes;
   #key: ReturnType<typeof crypto.subtle.importKey> | undefined;
 
-  constructor(keyId: string, secret: Bytes) {
+  constructor(keyId: string, secret: Bytes, check: string) {
     this.keyId = keyId;
+    this.check = check;
     this.#secret = secret;
   }
 
@@ -44,7 +55,10 @@ class WebCipher implements Cipher {
 
 /** Returns undefined if neither the option nor the environment has keys. @throws ReeveError `invalid_argument` */
 export function openWebKeyring(options: EncryptionOptions | undefined): Keyring | undefined {
-  return Keyring.open<Cipher>(options, (keyId, key) => new WebCipher(keyId, key));
+  return Keyring.open<Cipher>(options, async (keyId, key) => {
+    const check = (await sign(key, CHECK_LABEL)).subarray(0, CHECK_BYTES);
+    return new WebCipher(keyId, key, btoa(toBinary(check)));
+  });
 }
 
 async function sign(secret: Bytes, text: string): Promise<Bytes> {

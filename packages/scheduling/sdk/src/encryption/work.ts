@@ -36,7 +36,7 @@ export async function encryptPayload(call: HandlerCall, { keyring, keyId, scope 
   const shared = scope ?? (texts.length > 1 ? crypto.randomUUID() : undefined);
   const encrypted = (await Promise.all(texts.map((text) => cipher.encrypt(text, shared)))).values();
   return mapValues(call, (value) =>
-    isEncrypted(value) ? value : toEncryptedValue(keyId, encrypted.next().value as string),
+    isEncrypted(value) ? value : toEncryptedValue(cipher, encrypted.next().value as string),
   );
 }
 
@@ -56,6 +56,15 @@ export async function encryptCorrection<Workflow>(
   const workflow = mapWorkflow(corrected, (value) => known.get(JSON.stringify(value)) ?? value);
   return ((await encryptPayload({ ...stored, payload: { workflow } }, key)) as { readonly workflow: Workflow })
     .workflow;
+}
+
+/** Returns the fingerprint of the key that has encrypted a payload. A workflow may have no value to tell it. */
+export function findKeyCheck(call: HandlerCall): string | undefined {
+  let check: string | undefined;
+  mapValues(call, (value) => {
+    if (isEncrypted(value)) check ??= value.check;
+  });
+  return check;
 }
 
 /** Returns the stored form. @throws ReeveError `encryption_key_missing`, `decryption_failed` */

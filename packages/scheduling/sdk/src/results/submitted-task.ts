@@ -22,7 +22,7 @@ import {
   type TaskStatus,
   type WaitingReason,
 } from '@reeve/tasks';
-import { isEncrypted } from '@reeve/tasks/encrypted';
+import { type EncryptedValue, isEncrypted } from '@reeve/tasks/encrypted';
 import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -375,7 +375,9 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   async #sendEncrypted(signal: OutgoingSignal, options: CallOptions): Promise<SendResult> {
     const { connection, acceptsSenderKeys: ofSender = false } = this.#context;
     const { payload } = signal;
-    if (isEncrypted(payload)) return this.#send({ ...signal, encryption: { keyId: payload.key, ofSender } }, options);
+    const send = (value: EncryptedValue) =>
+      this.#send({ ...signal, payload: value, encryption: { key: value.key, check: value.check, ofSender } }, options);
+    if (isEncrypted(payload)) return send(payload);
     // A large payload would be in the blob store before that refusal.
     const first = LargeValues.of(this.#context).blobs.isInline(payload, SIGNAL_BYTES_MAX)
       ? await this.#send(signal, options)
@@ -384,8 +386,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     const { taskKeyId: keyId } = first;
     if (keyId === undefined) return this.#send(signal, options);
     if (connection.keyring === undefined) return first;
-    const encrypted = await encryptSignal(connection.keyring, keyId, payload);
-    return this.#send({ ...signal, payload: encrypted, encryption: { keyId } }, options);
+    return send((await encryptSignal(connection.keyring, keyId, payload)) as EncryptedValue);
   }
 
   #send(inline: OutgoingSignal, options: CallOptions): Promise<SendResult> {

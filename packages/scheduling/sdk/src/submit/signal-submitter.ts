@@ -4,7 +4,7 @@ import { type SignalledSubmit, type SignalSender, submitWithSignal } from '@reev
 import { type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { findSender, parseSignal, toRefusal } from '../durable/signals.ts';
-import { toKeyMismatchError } from '../encryption/signals.ts';
+import { toKeyMismatchError, toWrongKeyError } from '../encryption/signals.ts';
 import { requireKnownOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { shortText } from './argument-checks.ts';
@@ -87,6 +87,7 @@ export async function submitSignalled(
     );
   }
   if (outcome.kind === 'key_required') throw toKeyMismatchError(taskId, outcome.keyId);
+  if (outcome.kind === 'wrong_key') throw toWrongKeyError(taskId, outcome.keyId);
   if (outcome.kind !== 'sent') throw toRefusal(outcome.kind, { taskId, name: task.signal.name, wait: undefined });
   if (taskId === task.taskId)
     return { taskId, how: outcome.submittedAt === task.spec.submittedAt ? 'submitted' : 'found' };

@@ -652,7 +652,10 @@ export async function isSameTask(
 ): Promise<boolean> {
   if (isSame(a, b)) return true;
   if ((a.encryptionKeyId ?? b.encryptionKeyId) !== undefined) {
-    const toOptions = ({ encryptionKeyId: _, ...spec }: TaskSpec) => ({ ...spec, work: a.work });
+    const toOptions = ({ encryptionKeyId: _, encryptionKeyCheck: __, ...spec }: TaskSpec) => ({
+      ...spec,
+      work: a.work,
+    });
     const toWork = ({ work }: TaskSpec) =>
       toComparableWork((a.restarted ?? b.restarted) === undefined ? work : withInput(work, null));
     return isSame(toOptions(a), toOptions(b)) && isSamePlaintext([toWork(a), toWork(b)], values, options);

@@ -49,6 +49,7 @@ export interface Mailbox {
   /** Undefined if the task does not exist. */
   readonly submittedAt: number | undefined;
   readonly encryptionKeyId?: string | undefined;
+  readonly encryptionKeyCheck?: string | undefined;
   /** Of its folder of signals. Undefined if it has none. */
   readonly version: number | undefined;
   readonly names: readonly string[];
@@ -69,6 +70,7 @@ export async function readMailbox(
     taskId,
     submittedAt: spec?.submittedAt,
     encryptionKeyId: spec?.encryptionKeyId,
+    encryptionKeyCheck: spec?.encryptionKeyCheck,
     version: folder !== undefined && 'stat' in folder ? folder.stat.version : undefined,
     names: toChildren(listing as ReadResult) ?? [],
   };

@@ -13,6 +13,7 @@ import {
   subscriptionMark,
   type TaskId,
 } from '@reeve/tasks';
+import { hasWrongKey, isEncrypted } from '@reeve/tasks/encrypted';
 import { toInboxItem } from '../audit/inbox-items.ts';
 import type { Target } from '../families/family-task.ts';
 import { addPlainFolders } from '../initialise.ts';
@@ -53,8 +54,8 @@ export interface SignalledSubmit extends SignalledTask {
 export type SignalledOutcome =
   | { readonly kind: 'sent'; readonly taskId: TaskId; readonly submittedAt: number | undefined }
   | { readonly kind: 'full' | 'audit_full' | 'id_taken'; readonly taskId: TaskId }
-  /** The holder is encrypted, and the signal is not. */
-  | { readonly kind: 'key_required'; readonly taskId: TaskId; readonly keyId: string }
+  /** The holder is encrypted, and the signal is not, or has other bytes under the id of that key. */
+  | { readonly kind: 'key_required' | 'wrong_key'; readonly taskId: TaskId; readonly keyId: string }
   | { readonly kind: 'conflict' | 'behind' };
 
 /** Makes one try to signal the holder of a key, or else to submit the task with the signal pending. Idempotent. */
@@ -78,8 +79,11 @@ export async function submitWithSignal(
   if (found?.task === 'finished' && holder?.names.some(isStartSignal) && !mayOvertake) return { kind: 'behind' };
   const recipient = isJoining ? holder : own;
   const keyId = recipient.encryptionKeyId;
-  if (keyId !== undefined && spec.encryptionKeyId === undefined && submit.signal.payload !== undefined)
+  const { payload } = submit.signal;
+  if (keyId !== undefined && payload !== undefined && !isEncrypted(payload))
     return { kind: 'key_required', taskId: recipient.taskId, keyId };
+  if (isEncrypted(payload) && hasWrongKey(payload, recipient))
+    return { kind: 'wrong_key', taskId: recipient.taskId, keyId: payload.key };
   const pending = recipient.names.filter((name) => parseSignalName(name) && !parseAnswerName(name));
   if (pending.length >= SIGNALS_PENDING_MAX) return { kind: 'full', taskId: recipient.taskId };
   if (recipient.version === undefined) await addBucket(client, layout.signals, recipient.taskId);

@@ -114,8 +114,9 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   return (isInLine ? (describeKeyWait(task) ?? describeBlobWait(task, workers)) : undefined) ?? reason;
 }
 
-function describeKeyWait({ spec: { encryptionKeyId }, retry }: WaitingTask): WaitingReason | undefined {
+function describeKeyWait({ spec, retry }: WaitingTask): WaitingReason | undefined {
   if (retry?.awaitsKeySince === undefined) return undefined;
+  const encryptionKeyId = retry.awaitedKeyId ?? spec.encryptionKeyId;
   if (encryptionKeyId === undefined) {
     const message =
       'the task is not encrypted, and its last worker runs only encrypted tasks; start a worker without a default key id, or cancel the task and submit it with a key';

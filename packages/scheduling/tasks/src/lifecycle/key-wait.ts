@@ -12,6 +12,8 @@ export interface KeylessTask extends KeyKeeper {
   /** What its earlier attempts have left. */
   readonly retry: RetryRecord | undefined;
   readonly isCancelled: boolean;
+  /** The missing key, if it may be that of a child or a signal. */
+  readonly keyId?: string | undefined;
 }
 
 /**
@@ -22,7 +24,7 @@ export function buildKeyWait(
   task: KeylessTask,
   { now, random }: { readonly now: number; readonly random: Random },
 ): RetryRecord {
-  const { retry = NOT_STARTED } = task;
+  const { awaitedKeyId: _, ...retry }: RetryRecord = task.retry ?? NOT_STARTED;
   const awaitsKeySince = retry.awaitsKeySince ?? Math.floor(now);
   const delayMs = Math.min(DELAY_MS_MAX, Math.max(DELAY_MS_MIN, (now - awaitsKeySince) / 4));
   const notBefore = Math.ceil(now + delayMs * (1 - random() / 2));
@@ -30,6 +32,7 @@ export function buildKeyWait(
   return {
     ...retry,
     awaitsKeySince,
+    ...(task.keyId !== undefined && { awaitedKeyId: task.keyId }),
     notBefore,
     // The condition that has woken it still holds, and so would the cancellation. Either would wake it again at once.
     ...(retry.suspended && {

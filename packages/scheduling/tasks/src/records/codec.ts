@@ -112,6 +112,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     tags,
     sensitive: spec.sensitive,
     encryptionKeyId: spec.encryptionKeyId,
+    encryptionKeyCheck: spec.encryptionKeyCheck,
     schedule,
     parent,
     ancestors: spec.ancestors,

@@ -5,6 +5,8 @@ export interface EncryptedValue {
   readonly $reeve: 'encrypted';
   readonly key: string;
   readonly value: string;
+  /** A fingerprint of the key, by which a process without keys notices a wrong key under the right id. */
+  readonly check?: string;
 }
 
 /** The format of a key id, for messages. */
@@ -23,8 +25,20 @@ export function isEncrypted(value: unknown): value is EncryptedValue {
   return typeof value === 'object' && value !== null && (value as EncryptedValue).$reeve === 'encrypted';
 }
 
-export function toEncryptedValue(key: string, value: string): EncryptedValue {
-  return { $reeve: 'encrypted', key, value };
+export function toEncryptedValue(
+  { keyId, check }: { readonly keyId: string; readonly check: string },
+  value: string,
+): EncryptedValue {
+  return { $reeve: 'encrypted', key: keyId, value, check };
+}
+
+/** Whether a value names the key of a task, but was encrypted with other bytes. */
+export function hasWrongKey(
+  { key, check }: { readonly key: string; readonly check?: string | undefined },
+  task: { readonly encryptionKeyId?: string | undefined; readonly encryptionKeyCheck?: string | undefined },
+): boolean {
+  const { encryptionKeyId, encryptionKeyCheck = check } = task;
+  return key === encryptionKeyId && check !== undefined && check !== encryptionKeyCheck;
 }
 
 export function toTextToken(keyId: string, data: string): string {

@@ -149,6 +149,8 @@ export interface WakeConditions {
   readonly steps?: readonly StepWait[];
   /** The task waits only for `until`, because the code of its last worker lacked its branch of this `changed()` call. */
   readonly missingChange?: string;
+  /** The worker lacks this encryption key. It hands the task back, and stores no conditions. */
+  readonly missingKeyId?: string;
   /** Set if a step has failed, and waits for its retry. */
   readonly retriesStep?: true;
 }

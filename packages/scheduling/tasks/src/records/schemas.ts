@@ -83,6 +83,7 @@ const spec = z.object({
   keepOrder: z.literal(true).exactOptional(),
   sensitive: z.array(z.string()).exactOptional(),
   encryptionKeyId: z.string().exactOptional(),
+  encryptionKeyCheck: z.string().exactOptional(),
   handlerOnce: quietWrite,
   defaultsWrite: quietWrite
     .unwrap()
@@ -267,6 +268,7 @@ const wakeConditions = z.object({
   allOf: taskIds.exactOptional(),
   steps: z.array(stepWait).exactOptional(),
   missingChange: z.string().exactOptional(),
+  missingKeyId: z.string().exactOptional(),
   retriesStep: z.literal(true).exactOptional(),
 });
 
@@ -281,6 +283,7 @@ const retry = z.object({
   keeps: z.array(z.string()).exactOptional(),
   cleaningUp: z.literal(true).exactOptional(),
   awaitsKeySince: count.exactOptional(),
+  awaitedKeyId: z.string().exactOptional(),
   beginsRun: z.literal(true).exactOptional(),
   startedAt: z.number().exactOptional(),
   lastError: error.exactOptional(),

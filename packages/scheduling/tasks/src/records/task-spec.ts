@@ -163,6 +163,8 @@ export interface TaskSpec {
   readonly sensitive?: readonly string[];
   /** The key with which all its values and texts are encrypted. It never changes. */
   readonly encryptionKeyId?: string;
+  /** The fingerprint of that key, which its signals and workers must match. */
+  readonly encryptionKeyCheck?: string;
   /** The schedule and tick that submitted it. */
   readonly schedule?: ScheduleTick;
   /** The task that submitted it. */

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
+import { NodeCipher } from '@reeve/sdk/encryption';
 import { PoolHarness } from './pool-harness.ts';
 
 const harness = new PoolHarness({ slots: 200, modules: ['shared.mjs'], processes: 'shared' });
@@ -41,6 +42,19 @@ describe('other attempts in a shared process', () => {
     expect(error).toMatchObject({ message: expect.stringMatching(/nobody waits/) });
     expect(await harness.result(neighbour)).toBe('done');
     expect(harness.events('handler_error_uncaught')).toEqual([]);
+  });
+
+  test.each([
+    ['no key', undefined, false],
+    ['another key', 'b', false],
+    ['the same key', 'a', true],
+  ])('with %s get the text of an untraceable error only if no other key has run', async (name, keyId, hasText) => {
+    const encrypt = (id: string) => ({ encryptionKeyId: id, cipher: new NodeCipher(id, new Uint8Array(32)) });
+    await harness.result(harness.handle('pid', {}, encrypt('a')));
+    const payload = { cause: 'a throw in an I/O callback', file: harness.file(name) };
+    const error = await harness.error(harness.handle('stray', payload, keyId === undefined ? {} : encrypt(keyId)));
+    expect(error).toMatchObject({ stack: expect.stringContaining('shared.mjs') });
+    expect(JSON.stringify(error).includes('nobody waits')).toBe(hasText);
   });
 
   test('are requeued after a crash, and only the culprit fails', async () => {

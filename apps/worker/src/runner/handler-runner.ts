@@ -16,7 +16,7 @@ import type { RecycleReason, RunnerSettings, ToRunner } from '../protocol/messag
 import { RecyclePolicy } from './recycle-policy.ts';
 import type { Reporter } from './reporter.ts';
 import type { StopSignals } from './stop-signals.ts';
-import { UncaughtErrors } from './uncaught-errors.ts';
+import { keepFrames, UncaughtErrors } from './uncaught-errors.ts';
 
 /** The part of the grace period that hooks may use. The rest is for reporting a timeout before the process is killed. */
 const HOOK_GRACE_SHARE = 0.95;
@@ -39,7 +39,8 @@ export abstract class HandlerRunner {
   protected readonly running = new Map<number, RunningAttempt>();
   readonly #recycling: RecyclePolicy;
   readonly #uncaught: UncaughtErrors;
-  #hasRunEncrypted = false;
+  /** The first two keys of the tasks that it has run. One of two differs from any key. */
+  readonly #keyIds = new Set<string>();
   /** The process exits as soon as no attempt is running. */
   #isRetiring = false;
   /** `onStop` has begun. The worker requeues the attempts that it has sent meanwhile when the process exits. */
@@ -52,6 +53,7 @@ export abstract class HandlerRunner {
       running: () => this.running.values(),
       onUnattributed: (context, { stack, message }) => this.logUncaught(context, stack ?? message),
       onStuck: (error) => options.reporter.report({ kind: 'stuck', error }),
+      hasRunOtherKey: (attempt) => this.#keyIds.values().some((keyId) => keyId !== attempt?.message.cipherKeyId),
     });
     trackCurrentAttempt(this.context);
   }
@@ -90,7 +92,7 @@ export abstract class HandlerRunner {
   }
 
   protected createAttempt(message: RunMessage): RunningAttempt {
-    this.#hasRunEncrypted ||= message.isEncrypted === true;
+    if (message.cipherKeyId !== undefined && this.#keyIds.size < 2) this.#keyIds.add(message.cipherKeyId);
     const { reporter, settings } = this.options;
     const attempt: RunningAttempt = new RunningAttempt(message, {
       graceMs: settings.graceMs,
@@ -145,9 +147,7 @@ export abstract class HandlerRunner {
 
   protected logUncaught(owner: RunningAttempt | undefined, text: string): void {
     // The error may quote a value of an encrypted task, so the worker's log gets only its stack frames.
-    const message = this.#hasRunEncrypted
-      ? ['[withheld]', ...(text.match(/^ {4}at .*:\d+:\d+\)?$/gm) ?? [])].join('\n')
-      : text;
+    const message = this.#keyIds.size > 0 ? keepFrames(text) : text;
     this.options.reporter.report({ kind: 'uncaught', message, ...(owner && { taskId: owner.taskId }) });
   }
 

@@ -18,6 +18,8 @@ import { collectGarbage } from './collect-garbage.ts';
  */
 
 const STUCK_AFTER_MS = 5_000;
+const WITHHELD =
+  'Uncaught error. Its text is withheld, because it may be that of an encrypted task in the same process.';
 /**
  * The async resources of timers, `process.nextTick` and promises. A promise has its own only while an async hook is enabled.
  * Otherwise it has that of the event loop: `process` between two timers or immediates, and a plain object elsewhere.
@@ -36,6 +38,8 @@ export interface UncaughtErrorsOptions {
   /** Called for an error that fails no attempt. */
   readonly onUnattributed: (context: RunningAttempt | undefined, error: TaskError) => void;
   readonly onStuck: (error: TaskError) => void;
+  /** Whether the process has run a task with another encryption key than this attempt. Without one: with any key. */
+  readonly hasRunOtherKey: (attempt: RunningAttempt | undefined) => boolean;
 }
 
 interface Incident {
@@ -69,25 +73,43 @@ export class UncaughtErrors {
     for (const incident of incidents) {
       const candidates = isAmbiguous ? [] : victims.filter((attempt) => !attempt.ended);
       const victim = candidates.find((attempt) => attempt === incident.context) ?? candidates[0];
-      if (victim !== undefined) victim.end(incident.failure);
+      if (victim !== undefined) this.#blame(victim, incident);
       else if (incident.isFromIo || isAmbiguous) this.#suspectAll(incident);
       else this.#blameContext(incident);
     }
   }
 
-  #blameContext({ context, failure }: Incident): void {
-    if (context !== undefined && !context.ended) context.end(failure);
+  #blame(attempt: RunningAttempt, { context, failure, isFromIo }: Incident): void {
+    const isCertain = attempt === context && !isFromIo;
+    attempt.end(isCertain ? failure : { ...failure, error: this.#toSafeError(failure.error, attempt) });
+  }
+
+  /** The text may quote a value of another task, and must not be stored without the key of that task. */
+  #toSafeError(error: TaskError, attempt: RunningAttempt | undefined): TaskError {
+    if (!this.#options.hasRunOtherKey(attempt)) return error;
+    return { code: error.code, message: WITHHELD, stack: keepFrames(error.stack ?? '') };
+  }
+
+  #blameContext(incident: Incident): void {
+    const { context, failure } = incident;
+    if (context !== undefined && !context.ended) this.#blame(context, incident);
     else this.#options.onUnattributed(context, failure.error);
   }
 
   #suspectAll({ context, failure }: Incident): void {
     this.#options.onUnattributed(context, failure.error);
-    this.#stuckTimer ??= setTimeout(() => this.#options.onStuck(failure.error), STUCK_AFTER_MS);
+    const report = () => this.#options.onStuck(this.#toSafeError(failure.error, undefined));
+    this.#stuckTimer ??= setTimeout(report, STUCK_AFTER_MS);
   }
 
   #unfinished(): readonly RunningAttempt[] {
     return [...this.#options.running()].filter((attempt) => !attempt.ended);
   }
+}
+
+/** Returns the stack frames in the text of an error, which quote no value. */
+export function keepFrames(text: string): string {
+  return ['[withheld]', ...(text.match(/^ {4}at .*:\d+:\d+\)?$/gm) ?? [])].join('\n');
 }
 
 /** Whether the running code was called by a socket, pipe or other handle that several attempts may share. */

@@ -19,7 +19,7 @@ groups:
 
       - alert: ReeveNobodyCanRunIt
         expr: >-
-          sum by (reeve_namespace, queue, reason) (reeve_tasks_blocked{reason=~"no_worker|queue_not_served|handler_not_loaded|commands_not_run|release_not_served|change_not_deployed|labels_not_offered|memory_not_offered|resources_not_offered"}) > 0
+          sum by (reeve_namespace, queue, reason) (reeve_tasks_blocked{reason=~"no_worker|queue_not_served|handler_not_loaded|commands_not_run|release_not_served|change_not_deployed|encryption_key_missing|encryption_required|labels_not_offered|memory_not_offered|resources_not_offered"}) > 0
         for: 5m
         labels: { severity: critical }
         annotations:

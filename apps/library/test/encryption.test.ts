@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { connect, durableHandler, type EncryptionOptions, handler, newTaskId, type TaskHandle } from '@reeve/sdk';
 import { getSession, listReceivedKeys } from '@reeve/sdk/changing';
-import { atTestEnd, eventually } from '@reeve/testkit';
+import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { startReeve, type TestReeve } from '../src/testing.ts';
 import { runWorker } from '../src/worker.ts';
 
@@ -56,6 +56,8 @@ test('tasks whose key is missing wait in order, and use neither a retry nor an a
   const first = await reeve.submit(note, 'first', { ...options, once: true });
   const second = await server.reeve.submit(note, 'second', options);
   await waitsFor(first, 'encryption_key_missing');
+  const reason = expect.objectContaining({ code: 'encryption_key_missing', tasks: 1 });
+  await eventuallyPasses(async () => expect((await reeve.status()).reasons).toContainEqual(reason));
   available.set('old', keys.old);
   expect(await first.finished()).toMatchObject({ outcome: 'succeeded', attempts: 1 });
   await second.result();

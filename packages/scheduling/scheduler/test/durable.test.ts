@@ -44,6 +44,17 @@ test.each<[string, WakeConditions, (tree: FakeTree) => void, number]>([
   expect(survey()).toMatchObject({ ready: 1, delayed: 0, readySince });
 });
 
+test.each([
+  ['encryption_key_missing', { awaitedKeyId: 'a' }],
+  ['encryption_required', {}],
+] as const)('survey() counts a task that is handed back with %s', (code, key) => {
+  const tree = startParent();
+  tree.retry(parent, 'w', { attempts: 0, workersLost: 0, notBefore: FAR, awaitsKeySince: 1, ...key });
+  tree.read();
+  const survey = tree.state.statistics.survey().find(({ queue }) => queue === 'default');
+  expect([...(survey?.blocked ?? [])]).toEqual([[code, 1]]);
+});
+
 describe('a task that is handed back for a changed() call', () => {
   const countBlocked = (tree: FakeTree) =>
     tree.state.statistics

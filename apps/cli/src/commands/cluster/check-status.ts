@@ -44,6 +44,8 @@ const STUCK: ReadonlySet<string> = new Set([
   'commands_not_run',
   'release_not_served',
   'change_not_deployed',
+  'encryption_key_missing',
+  'encryption_required',
   'labels_not_offered',
   'memory_not_offered',
   'resources_not_offered',

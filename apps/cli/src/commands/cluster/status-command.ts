@@ -1,6 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
 import type { BlobProblem } from '@reeve/task-store';
+import { STRANDED_CODES } from '@reeve/tasks';
 import { type Command, Option } from 'commander';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -180,7 +181,7 @@ function lostLines({ lostWorkers = [] }: Overview): string | undefined {
 
 /** These get lines of their own, because the more frequent reasons would crowd them out. */
 function isStranded({ code }: Overview['reasons'][number]): boolean {
-  return code === 'release_not_served' || code === 'change_not_deployed';
+  return STRANDED_CODES.has(code);
 }
 
 function reasonLines(reasons: Overview['reasons'], prefix = ''): string | undefined {

@@ -183,7 +183,7 @@ export class HeldAssignments {
   }
 
   /** Hands back a task, because the worker lacks a key or requires one. @param keyId default: that of the task */
-  awaitKey(active: ActiveAssignment, keyId?: string): void {
+  awaitKey(active: ActiveAssignment, keyId = active.attemptSpec?.encryptionKeyId): void {
     const { taskId, batch, retryRecord: retry, assignment } = active;
     const task = { ...active, retry, keyId, isCancelled: assignment.cancel === 'requested' };
     const record = buildKeyWait(task, { now: this.#registration.clock.now(), random: Math.random });

@@ -1,4 +1,4 @@
-import { HAND_BACK_MS_MAX, type MissingChangeCount, type RetryRecord, toTaskProgress } from '@reeve/tasks';
+import { findHandBack, HAND_BACK_MS_MAX, type MissingChangeCount, type RetryRecord } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 
 interface ChangeCounter {
@@ -9,8 +9,8 @@ interface ChangeCounter {
 }
 
 /**
- * Counts the tasks that their last worker has handed back, because its code lacks their branch of a `changed()` call. Such a
- * task spends much of its time on workers that hand it back again, so it stays counted at the start of each assignment.
+ * Counts the tasks that their last worker has handed back, because it lacks their branch of a `changed()` call or a key. Such
+ * a task spends much of its time on workers that hand it back again, so it stays counted at the start of each assignment.
  */
 export class HandedBackTasks {
   readonly #counters = new Map<string, ChangeCounter>();
@@ -34,7 +34,7 @@ export class HandedBackTasks {
   /** Takes the current retry record of a waiting task. */
   learn(view: TaskView, queue: string, retry: RetryRecord | undefined): void {
     this.#forget(view);
-    const change = retry?.suspended && toTaskProgress(retry).wake?.missingChange;
+    const change = retry && findHandBack(retry);
     if (change === undefined) return;
     const key = JSON.stringify([queue, change]);
     const counter = this.#counters.get(key) ?? { key, queue, change, tasks: 0 };

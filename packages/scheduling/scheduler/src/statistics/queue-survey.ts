@@ -1,5 +1,6 @@
 import {
   type BusyWorker,
+  describeMissingChange,
   describeMissingWorker,
   type MissingChangeCount,
   type TaskId,
@@ -23,7 +24,7 @@ export interface QueueSurvey {
   running: number;
   /** When the longest-waiting ready task became ready, in milliseconds since the epoch. Paused tasks are excluded. */
   readySince?: number;
-  /** The number of due tasks blocked by each reason. `change_not_deployed` includes those in their backoff. */
+  /** The number of due tasks blocked by each reason. Tasks that were handed back also count in their backoff. */
   readonly blocked: Map<WaitingReason['code'], number>;
 }
 
@@ -96,7 +97,8 @@ export function surveyQueues({
   for (const line of gates.blocked.lines())
     for (const { readyQueue, size } of line.sections())
       block(ensureSurvey(readyQueue.requirements.queue), line.code, size);
-  for (const { queue, tasks } of missingChanges) block(ensureSurvey(queue), 'change_not_deployed', tasks);
+  for (const { queue, change, tasks } of missingChanges)
+    block(ensureSurvey(queue), describeMissingChange(change).code, tasks);
   return [...found.values()];
 }
 

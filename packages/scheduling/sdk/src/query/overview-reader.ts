@@ -1,6 +1,13 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { getDueAt } from '@reeve/task-index';
-import { countSlots, describeMissingChange, type Layout, type TaskId, UNKNOWN_QUEUE } from '@reeve/tasks';
+import {
+  countSlots,
+  describeMissingChange,
+  type Layout,
+  STRANDED_CODES,
+  type TaskId,
+  UNKNOWN_QUEUE,
+} from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
@@ -124,7 +131,7 @@ function withExactStranded(
   const byChange = new Map<string, number>();
   for (const { change, tasks } of missingChanges) byChange.set(change, (byChange.get(change) ?? 0) + tasks);
   const handedBack = Array.from(byChange, ([change, tasks]) => ({ ...describeMissingChange(change), tasks }));
-  const others = reasons.filter(({ code }) => code !== 'release_not_served' && code !== 'change_not_deployed');
+  const others = reasons.filter(({ code }) => !STRANDED_CODES.has(code));
   return [...stranded, ...handedBack, ...others].slice(0, REASONS_MAX).sort((a, b) => b.tasks - a.tasks);
 }
 

@@ -114,14 +114,39 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   return (isInLine ? (describeKeyWait(task) ?? describeBlobWait(task, workers)) : undefined) ?? reason;
 }
 
-function describeKeyWait({ spec, retry }: WaitingTask): WaitingReason | undefined {
+/** The reasons whose tasks are counted exactly, because they may be few and wait for ever. */
+export const STRANDED_CODES: ReadonlySet<string> = new Set<WaitingReason['code']>([
+  'release_not_served',
+  'change_not_deployed',
+  'encryption_key_missing',
+  'encryption_required',
+]);
+
+/** The reasons of tasks that are counted together. Each tenant may have a key, so they name none. */
+const KEY_WAITS = {
+  missing: {
+    code: 'encryption_key_missing',
+    message: 'the last worker lacked an encryption key; "reeve tasks list --state waiting" names it for each task',
+  },
+  required: {
+    code: 'encryption_required',
+    message:
+      'the task is not encrypted, and its last worker runs only encrypted tasks; start a worker without a default key id, or cancel the task and submit it with a key',
+  },
+} as const satisfies Record<string, WaitingReason>;
+const KEY_PREFIX = 'reeve:key ';
+
+/** Returns what the last worker of a task lacked, if it has handed the task back. `describeMissingChange` explains it. */
+export function findHandBack(retry: RetryRecord): string | undefined {
+  if (retry.awaitsKeySince !== undefined)
+    return KEY_PREFIX + (retry.awaitedKeyId === undefined ? 'required' : 'missing');
+  return retry.suspended && toTaskProgress(retry).wake?.missingChange;
+}
+
+function describeKeyWait({ retry }: WaitingTask): WaitingReason | undefined {
   if (retry?.awaitsKeySince === undefined) return undefined;
-  const encryptionKeyId = retry.awaitedKeyId ?? spec.encryptionKeyId;
-  if (encryptionKeyId === undefined) {
-    const message =
-      'the task is not encrypted, and its last worker runs only encrypted tasks; start a worker without a default key id, or cancel the task and submit it with a key';
-    return { code: 'encryption_required', message };
-  }
+  const encryptionKeyId = retry.awaitedKeyId;
+  if (encryptionKeyId === undefined) return KEY_WAITS.required;
   const message = `the last worker lacked the encryption key "${encryptionKeyId}"; give it to the workers, or cancel the task with --force if the key was deleted`;
   return { code: 'encryption_key_missing', message };
 }
@@ -161,6 +186,7 @@ export function parseUnreadable(change: string): string | undefined {
 
 /** Explains the wait of a task that its last worker has handed back. */
 export function describeMissingChange(change: string): WaitingReason {
+  if (change.startsWith(KEY_PREFIX)) return change === `${KEY_PREFIX}required` ? KEY_WAITS.required : KEY_WAITS.missing;
   if (change.startsWith(UNREACHED_PREFIX)) {
     const message = `the code of the last worker would skip the recorded ${change.slice(UNREACHED_PREFIX.length)}; deploy code that still makes that call, with the change behind changed()`;
     return { code: 'change_not_deployed', message };

@@ -12,7 +12,7 @@ export interface KeylessTask extends KeyKeeper {
   /** What its earlier attempts have left. */
   readonly retry: RetryRecord | undefined;
   readonly isCancelled: boolean;
-  /** The missing key, if it may be that of a child or a signal. */
+  /** The missing key. Undefined if the task is plain, and the worker requires a key. */
   readonly keyId?: string | undefined;
 }
 

@@ -43,7 +43,7 @@ export interface RetryRecord {
   readonly cleaningUp?: true;
   /** Since when workers have handed the task back, because they lack its key or it has none. */
   readonly awaitsKeySince?: number;
-  /** The key that the last of them lacked, which may be that of a child or a signal. Default: that of the task. */
+  /** The key that the last of them lacked, which may be that of a child or a signal. Absent if it required one. */
   readonly awaitedKeyId?: string;
   /** With `suspended`: the handler has restarted, so the next attempt pays the task's cost again. */
   readonly beginsRun?: true;

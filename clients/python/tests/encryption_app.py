@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
+import gc
 import logging
 import os
+import threading
+import warnings
 from typing import Any
 
 from reeve_tasks import Context, DurableContext, ReeveError, StepFailedError, durable_handler, handler
@@ -33,6 +37,37 @@ def fail(secret: str, context: Context) -> None:
     if context.tags.get("how") == "exit":
         os._exit(3)
     raise ValueError(f"{secret} was declined{'!' * 200}")
+
+
+@handler
+async def stray(secret: str) -> None:
+    """Causes the reports that Python writes to standard error by itself."""
+
+    def complain() -> None:
+        logging.getLogger("shop").warning("record of %s", secret)
+        logging.getLogger("shop").warning("%d", secret)
+        warnings.warn_explicit(f"warning of {secret}", UserWarning, "shop.py", 1)
+
+    def crash() -> None:
+        complain()
+        raise KeyError(secret)
+
+    async def notify() -> None:
+        raise ValueError(secret)
+
+    class Receipt:
+        def __del__(self) -> None:
+            raise OSError(secret)
+
+    thread = threading.Thread(target=crash, name=secret)
+    thread.start()
+    thread.join()
+    Receipt()
+    await asyncio.wait([asyncio.create_task(notify())])
+    asyncio.get_running_loop().call_soon(int, secret)
+    await asyncio.sleep(0)
+    gc.collect()
+    complain()
 
 
 @handler

@@ -20,7 +20,7 @@ import reeve_tasks
 from reeve_tasks import AsyncReeve, Chunk, Encryption, Published, Reeve, ReeveError, Signal, TaskRequest, new_task_id
 
 from .cluster import REEVE, WAIT_SECONDS, Cluster, eventually
-from .encryption_app import adopt, chatter, echo, fail, order, relay, spread, undone
+from .encryption_app import adopt, chatter, echo, fail, order, relay, spread, stray, undone
 
 HERE = Path(__file__).parent
 SECRET = "card-4242-of-Ada"
@@ -106,6 +106,21 @@ def test_errors_are_readable_only_with_the_key(reeve: Reeve, cluster: Cluster) -
             Reeve(cluster.url).task(task.id).result()
     crashed = reeve.submit(fail, SECRET, queue=PROCESSES, tags={"how": "exit"}).finished(WAIT_SECONDS)
     assert (crashed["error"]["code"], crashed["log"]) == ("handler_exited", f"{SECRET}\n")
+
+
+@pytest.mark.parametrize("queue", [THREADS, PROCESSES])
+def test_stray_reports_reach_the_workers_log_without_their_text(reeve: Reeve, cluster: Cluster, queue: str) -> None:
+    def count_reports() -> list[int]:
+        output = b"".join(path.read_bytes() for path in cluster.directory.rglob("*") if path.is_file())
+        starts = ("raised KeyError", "ignored OSError", "asyncio: ValueError", "UserWarning")
+        return [output.count(f"{start}: [hidden".encode()) for start in starts]
+
+    before = count_reports()
+    status = reeve.submit(stray, SECRET, queue=queue).finished(WAIT_SECONDS)
+    assert status["outcome"] == "succeeded"
+    for text in (f"record of {SECRET}", "cannot format the record", f"UserWarning: warning of {SECRET}"):
+        assert text in status["log"]
+    assert [now - then for now, then in zip(count_reports(), before, strict=True)] == [1, 1, 2, 1]
 
 
 def test_the_cli_reads_the_log_of_a_running_task(reeve: Reeve, cluster: Cluster, key_file: Path) -> None:

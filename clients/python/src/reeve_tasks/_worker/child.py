@@ -19,7 +19,7 @@ from .link import Link
 from .local_executor import LocalExecutor, allow_deep_values
 from .pipe import Pipe, Remote
 from .run import Run
-from .task_log import configure_logging
+from .worker_log import configure_logging
 
 _SIGNALS = (signal.SIGTERM, signal.SIGINT)
 

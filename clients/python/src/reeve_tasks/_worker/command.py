@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from typing import NoReturn
 
 from .._errors import ReeveError, quote
-from .task_log import configure_logging
 from .worker import CONCURRENCY, Worker
+from .worker_log import configure_logging
 
 EXIT_FAILURE, EXIT_USAGE = 1, 2
 EXIT_SECONDS = 5.0

@@ -17,8 +17,9 @@ from .django_connections import own_django_connections
 from .link import Json, Outcome
 from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
 from .run import Run
-from .task_log import capture_logging, current_log, is_log_encrypted, log
+from .task_log import capture_logging, current_log, log
 from .tracing import start_span
+from .worker_log import enter_task
 
 
 async def execute_async(run: Run, handler: Handler[Any, Any]) -> Outcome:
@@ -49,7 +50,7 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     if run.stop_reason is not None:
         return to_stopped()
     capture_logging()
-    is_log_encrypted.set(run.is_encrypted)
+    enter_task(is_encrypted=run.is_encrypted)
     token, span = current_log.set(run.log), None
     try:
         span = start_span(run.task)
@@ -75,7 +76,7 @@ async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:
     if run.stop_reason is not None:
         return to_stopped()
     capture_logging()
-    is_log_encrypted.set(run.is_encrypted)
+    enter_task(is_encrypted=run.is_encrypted)
     span = start_span(run.task)
     end = await run_durable(run, handler) or {}
     if span is not None:

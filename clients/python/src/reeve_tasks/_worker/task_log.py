@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import contextvars
 import logging
 import os
@@ -11,7 +12,6 @@ log = logging.getLogger("reeve")
 
 current_log = contextvars.ContextVar[Callable[[str], None] | None]("reeve_task_log", default=None)
 """Takes a line. Asyncio tasks and `asyncio.to_thread` inherit it."""
-is_log_encrypted = contextvars.ContextVar[bool]("reeve_task_log_is_encrypted", default=False)
 
 
 class _TaskLogHandler(logging.Handler):
@@ -21,14 +21,16 @@ class _TaskLogHandler(logging.Handler):
         if write is None:
             return False
         try:
-            write(self.format(record))
-        except Exception:
-            self.handleError(record)
+            line = self.format(record)
+        except Exception as error:  # `handleError` would print the record's arguments to standard error.
+            line = f"ERROR {record.name}: cannot format the record of {record.pathname}:{record.lineno}: {error!r}"
+        with contextlib.suppress(Exception):  # Logging never fails a handler.
+            write(line)
         return True
 
 
-_handler = _TaskLogHandler()
-_handler.setFormatter(logging.Formatter("%(levelname)s %(name)s: %(message)s"))
+task_log_handler = _TaskLogHandler()
+task_log_handler.setFormatter(logging.Formatter("%(levelname)s %(name)s: %(message)s"))
 
 if hasattr(os, "register_at_fork"):
     # A process that a handler forks must not use the locks or the pipe of its parent.
@@ -37,19 +39,5 @@ if hasattr(os, "register_at_fork"):
 
 def capture_logging() -> None:
     """Cheap enough to call for each attempt, because `dictConfig` and others replace the root logger's handlers."""
-    if _handler not in logging.root.handlers:
-        logging.root.addHandler(_handler)
-
-
-def configure_logging(level: int | None = None) -> None:
-    """Logs from the level INFO to standard error, unless the application has configured logging."""
-    if all(one is _handler for one in logging.root.handlers):
-        logging.root.removeHandler(_handler)
-        is_untouched = logging.root.level == logging.WARNING
-        logging.basicConfig(
-            level=logging.INFO if is_untouched else None, format="%(asctime)s %(levelname)s %(name)s: %(message)s"
-        )
-        # The records of an encrypted task go to its own log only.
-        logging.root.handlers[0].addFilter(lambda record: record.name == log.name or not is_log_encrypted.get())
-    if level is not None:
-        logging.root.setLevel(level)
+    if task_log_handler not in logging.root.handlers:
+        logging.root.addHandler(task_log_handler)

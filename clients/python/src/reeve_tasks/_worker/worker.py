@@ -27,7 +27,8 @@ from .link import Executor, Json
 from .local_executor import LocalExecutor, allow_deep_values
 from .poller import Poller
 from .shutdown import Shutdown, handle_signals
-from .task_log import configure_logging, log
+from .task_log import log
+from .worker_log import configure_logging
 
 CONCURRENCY, CONCURRENCY_MAX = 10, 1000
 LEASE_MS_MIN, LEASE_MS_MAX = 4_000, 40_000

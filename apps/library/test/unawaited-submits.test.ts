@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { handler, type RunContext, type Schema } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
+import { z } from 'zod';
 import { runHandler, startReeve } from '../src/testing.ts';
 
 /** Like a slow upload, its validation outlasts the parent's handler. */
@@ -25,12 +26,19 @@ test.each([
 });
 
 test('a submit that fails after its handler has returned is logged, and does not fail the parent', async () => {
-  const validate = () => setImmediate({ issues: [{ message: 'wrong' }] });
-  const payload: Schema = { '~standard': { version: 1, vendor: 'test', validate } };
-  const child = handler({ name: 'count', payload, run: () => {} });
-  const parent = (_: unknown, { submit }: RunContext) => void submit(child, 'text');
+  const child = handler({ name: 'count', payload: z.number(), run: () => {} });
+  const parent = (_: unknown, { submit }: RunContext) => void submit(child, 'text' as never);
   const run = await runHandler(handler({ run: parent }), null);
   expect(run).toMatchObject({ outcome: 'succeeded', log: expect.stringContaining('Invalid payload') });
+});
+
+test('a payload that is refused at once, in a callback that nothing awaits, is logged', async () => {
+  const parent = async (_: unknown, { submit }: RunContext) => {
+    void (async () => await submit('child', { link: new URL('https://example.com') }))();
+    await Promise.resolve();
+  };
+  const run = await runHandler(parent, null);
+  expect(run).toMatchObject({ outcome: 'succeeded', log: expect.stringContaining('payload.link is an instance') });
 });
 
 test('a cascade reaches a parent whose handler has returned during a submit, and its children', async () => {

@@ -10,7 +10,7 @@ function createSubmitter() {
   const attempt = new AbortController();
   const requests: string[] = [];
   const submitter = new ChildSubmitter(
-    { signal: attempt.signal, ended: false, codec: APPLICATION_VALUES },
+    { signal: attempt.signal, ended: false, codec: APPLICATION_VALUES, warnOfUnawaitedSubmit() {} },
     (_, request) => {
       requests.push(request.do);
     },

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { onAbort } from '@reeve/base/signals';
 import type { ValueCodec } from '@reeve/base/values';
 import {
@@ -19,6 +20,7 @@ import { submitTraced, tracing } from '@reeve/sdk/tracing';
 import type { TaskStatus } from '@reeve/tasks';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { serializeValue } from '../attempt/attempt-result.ts';
+import { claimRejections } from '../attempt/unhandled-rejections.ts';
 import { type CallLimits, withCallLimits } from './call-limits.ts';
 import { awaitCancellationNotice } from './cancellation-notice.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
@@ -27,6 +29,7 @@ export interface SubmittingAttempt {
   readonly signal: AbortSignal;
   readonly ended: boolean;
   readonly codec: ValueCodec;
+  warnOfUnawaitedSubmit(error: unknown): void;
 }
 
 export type SubmittedHandler = Parameters<typeof checkedName>[0] | string;
@@ -53,9 +56,11 @@ interface PendingCall {
 
 /** The end of an attempt whose handler has returned or thrown while submits were in flight. */
 interface Closing {
-  readonly onError: (error: unknown) => void;
   readonly onSubmitted: () => void;
 }
+
+/** Taken before a test can install fake timers. */
+const nextTurn = setImmediate;
 
 /** Implements `context.submit` by sending requests to the worker. */
 export class ChildSubmitter implements ChildCalls {
@@ -80,22 +85,41 @@ export class ChildSubmitter implements ChildCalls {
   readonly submit: SubmitChild = (handler: SubmittedHandler, payload?: unknown, options: ChildOptions = {}) =>
     new Promise<TaskHandle<never>>((resolve, reject) => {
       if (this.#closing !== undefined) throw parentStoppedError();
-      // The copy of the options through JSON would drop the function.
-      if ((options as { readonly undo?: unknown }).undo !== undefined)
-        throw invalid('The option "undo" requires a durable parent. Declare the handler with durableHandler().');
-      const placing = this.place({ handler, payload, options });
       this.#submitsInFlight += 1;
-      placing.then(
+      this.#placePlain({ handler, payload, options }).then(
         (placement) => {
           if (this.#closing === undefined) resolve(new ChildTask(placement, this.#plainCalls, this.codec));
           this.#endSubmit();
         },
         (error: unknown) => {
-          (this.#closing?.onError ?? reject)(error);
-          this.#endSubmit();
+          // By the next turn, a handler that does not await the call has either returned or waits for something else.
+          if (this.#attempt.signal.aborted) this.#failSubmit(error, reject);
+          else void nextTurn().then(() => this.#failSubmit(error, reject));
         },
       );
     });
+
+  /** Not async, because each promise is costly in a handler's context. */
+  #placePlain(submission: Submission): Promise<ChildPlacement> {
+    try {
+      // The copy of the options through JSON would drop the function.
+      if ((submission.options as { readonly undo?: unknown }).undo !== undefined)
+        throw invalid('The option "undo" requires a durable parent. Declare the handler with durableHandler().');
+      return this.place(submission);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** A failure that the handler does not observe is a warning, and never an unhandled rejection. */
+  #failSubmit(error: unknown, reject: (error: unknown) => void): void {
+    const warn = () => this.#attempt.warnOfUnawaitedSubmit(error);
+    if (this.#closing === undefined) {
+      claimRejections(error, warn);
+      reject(error);
+    } else warn();
+    this.#endSubmit();
+  }
 
   /** Whether a submit of a plain handler is in flight. */
   get isSubmitting(): boolean {

@@ -323,13 +323,11 @@ export class RunningAttempt {
   /** A child that is written after its parent has finished would escape a cascade, or be lost with its worker. */
   #completeAfterSubmits(result: AttemptResult): void {
     this.#continuation = undefined;
-    this.children.close({
-      onError: (error) => {
-        if (!this.isAborted)
-          this.logger.warn(`A submit that the handler did not await has failed: ${messageOf(error)}`);
-      },
-      onSubmitted: () => this.complete(result),
-    });
+    this.children.close({ onSubmitted: () => this.complete(result) });
+  }
+
+  warnOfUnawaitedSubmit(error: unknown): void {
+    if (!this.isAborted) this.logger.warn(`A submit that the handler did not await has failed: ${messageOf(error)}`);
   }
 
   /** Calls `onError`, at most once. The executor calls this with the failure that it reports to the worker. */

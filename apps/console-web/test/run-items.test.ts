@@ -30,6 +30,13 @@ test.each([
   expect(findFailingItem(run, listItems(run, 10))?.name).toBe(expected);
 });
 
+test('findFailingItem() does not take two encrypted messages for equal', () => {
+  const error = { code: 'handler_failed', message: '[encrypted with key a]' } as const;
+  const status = { outcome: 'failed', attempts: 1, finishedAt: 9, error } as const;
+  const run = toRun({ status }, [{ name: 'caught', kind: 'step', state: 'failed', startedAt: 1, error }]);
+  expect(findFailingItem(run, listItems(run, 10))).toBeUndefined();
+});
+
 test('findActivity() counts the tries of a step as work, but neither its backoff nor the attempt around it', () => {
   const failedTries = [{ attempt: 1, startedAt: 1, finishedAt: 2, error: { message: 'busy' } }];
   const attempts = [{ attempt: 1, workerId: 'w', startedAt: 0, endedAt: 99, code: 'succeeded' }];

@@ -418,6 +418,20 @@ described('console pages', () => {
     await page.getByText('Cancellation requested.').waitFor();
   });
 
+  test('show rich values, and keep them in an edited rerun', async () => {
+    const payload = { at: new Date(0), cents: 2n ** 70n, byId: new Map([[1, 'a']]) };
+    const task = await reeve.reeve.submit('nobody', payload, { queue: 'rich' });
+    await task.cancel();
+    await task.finished();
+    const page = await open(`/tasks/${task.taskId}`);
+    await page.getByText('Date("1970-01-01T00:00:00.000Z")').waitFor();
+    await page.getByRole('button', { name: 'Edit and rerun…' }).click();
+    await page.getByRole('button', { name: 'Submit', exact: true }).click();
+    await page.getByRole('link', { name: `task ${task.taskId}` }).waitFor();
+    const rerun = reeve.reeve.task(new URL(page.url()).pathname.slice('/tasks/'.length));
+    expect(await rerun.payload()).toEqual(payload);
+  });
+
   test('link an edited rerun and its original to each other', async () => {
     const page = await open(`/tasks/${taskId}`);
     await page.getByRole('button', { name: 'Edit and rerun…' }).click();

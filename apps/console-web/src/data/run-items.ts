@@ -1,5 +1,6 @@
 import type { WorkflowStep } from '@reeve/console/answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
+import { hasEncryptedPart } from '@reeve/tasks/encrypted';
 import { taskName } from '../components/text/task-name.ts';
 import { listEvents, listTryPeriods, type Period, type Run, type RunEvent, userSteps } from './run-events.ts';
 import type { Item } from './step-folds.ts';
@@ -126,7 +127,7 @@ export function findFailingItem({ task, workflow }: Run, items: readonly RunItem
     message.includes(item.kind === 'child' ? item.child.taskId : JSON.stringify(item.name));
   const isQuoted = (item: RunItem) => {
     const own = item.kind === 'event' ? item.event.error : item.kind === 'child' ? item.child.error : undefined;
-    return own !== undefined && own.message !== '' && message.includes(own.message);
+    return own !== undefined && own.message !== '' && !hasEncryptedPart(own.message) && message.includes(own.message);
   };
   return failed.find(isNamed) ?? failed.findLast(isQuoted) ?? (workflow && failed[0]);
 }

@@ -1,5 +1,6 @@
 import type { TaskReport } from '@reeve/sdk';
 import { toRerunOptions } from '@reeve/sdk/options';
+import { isEncrypted } from '@reeve/tasks/encrypted';
 import { useState } from 'preact/hooks';
 import { Dialog } from '../components/dialogs/dialog.tsx';
 import { navigate } from '../data/address.ts';
@@ -10,6 +11,7 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
   const [text, setText] = useState(() => JSON.stringify(toRerunRequest(task), null, 2));
   const [errorText, setErrorText] = useState('');
   const isLarge = 'payloadBlob' in task.spec.work;
+  const isCiphertext = 'payload' in task.spec.work && isEncrypted(task.spec.work.payload);
   const submit = async () => {
     try {
       const edited = JSON.parse(text) as object;
@@ -33,7 +35,10 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
         />
       </label>
       {isLarge && <p class="detail">The payload is too large to edit here. It is kept unless you add "payload".</p>}
-      {'masked' in task && <p class="detail">Replace each masked value, or reveal the values first.</p>}
+      {isCiphertext && <p class="detail">The payload is encrypted. Leave it as it is to submit the same value.</p>}
+      {'masked' in task && !isCiphertext && (
+        <p class="detail">Replace each masked value, or reveal the values first.</p>
+      )}
       {errorText && (
         <p class="error-text" role="alert">
           {errorText}

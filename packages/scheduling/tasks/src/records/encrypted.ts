@@ -54,6 +54,11 @@ export function describeEncrypted(keyId: string): string {
   return `[encrypted with key ${keyId}]`;
 }
 
+/** Whether a text has such a description. Two texts that have one may look equal and differ. */
+export function hasEncryptedPart(text: string): boolean {
+  return /\[encrypted with key [\w.-]+\]/.test(text);
+}
+
 /** Replaces each run of tokens with one word, which is the same for all keys, so that equal errors form one group. */
 export function hideTextTokens(text: string): string {
   return hasTextToken(text) ? text.replace(new RegExp(`(?:${TEXT_TOKEN.source})+`, 'g'), '[encrypted]') : text;

@@ -147,10 +147,31 @@ describe('runHandler()', () => {
     expect(undone.map(describeExactly)).toEqual(Array(8).fill(describeExactly(SENT)));
   });
 
-  test('refuses steps whose values are in the blob store', async () => {
-    const step = { name: 'large', kind: 'step', state: 'succeeded', startedAt: 0, valueBlob: { id: 'a' } };
+  test.each([
+    ['is in the blob store', { valueBlob: { id: 'a' } }],
+    ['is not kept by history', { archived: true }],
+    ['is encrypted', { value: { $reeve: 'encrypted', key: 'a', value: 'AAAA' } }],
+  ])('refuses a step whose value %s', async (problem, fields) => {
+    const step = { name: 'load', kind: 'step', state: 'succeeded', startedAt: 0, ...fields };
     const running = runHandler(durableHandler({ run: () => {} }), null, { steps: [step as never] });
-    await expect(running).rejects.toThrow('step "large" is in the blob store');
+    await expect(running).rejects.toThrow(`step "load" ${problem}`);
+  });
+
+  test('the types know that bare bytes arrive as text, and an omitted payload as null', async () => {
+    const write = async (_: null, { stream }: RunContext) => {
+      await stream<string>('text').write(Buffer.from('a'));
+      // @ts-expect-error A reader would get a string.
+      await stream<Uint8Array>('bytes').write(Buffer.from('b'));
+    };
+    expect((await runHandler(write, null)).streams).toEqual({ text: ['a'], bytes: ['b'] });
+    const optional = handler({ name: 'optional', run: (limit?: number) => [limit] });
+    const nullable = handler({ name: 'nullable', run: (limit: number | null) => [limit] });
+    const parent = async (_: null, { submit }: RunContext) => {
+      // @ts-expect-error The handler would get null.
+      await submit(optional);
+      await submit(nullable);
+    };
+    expect((await runHandler(parent, null)).children).toMatchObject([{ payload: null }, { payload: null }]);
   });
 
   test.each<[string, (bad: unknown, context: RunContext) => unknown]>([

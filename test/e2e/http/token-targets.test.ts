@@ -155,7 +155,7 @@ test('the token of an archived task gets nothing, and the tries of its steps are
   await expect(readUntil(browser.follow())).rejects.toMatchObject({ code: 'stream_expired' });
   await expect(browser.sendSignal('approve')).rejects.toMatchObject({ code: 'task_unknown' });
   await expect(browser.cancel()).rejects.toMatchObject({ code: 'task_unknown' });
-  expect((await task.steps()).entries).toMatchObject([{ failedTries: [{ attempt: 1 }], lastTry: {} }]);
+  expect((await task.steps()).entries).toMatchObject([{ archived: true, failedTries: [{ attempt: 1 }], lastTry: {} }]);
 });
 
 describe('for an outbox row,', () => {

@@ -1,7 +1,8 @@
 import { copyArgument } from '@reeve/base';
 import { APPLICATION_VALUES, encodeValue } from '@reeve/base/values';
 import { encodeSignalPayload, quoteValue, ReeveError, requireKnownOptions } from '@reeve/sdk/in-handler';
-import { findEntryBlob } from '@reeve/tasks';
+import { findEntryBlob, type JournalEntry } from '@reeve/tasks';
+import { isEncrypted } from '@reeve/tasks/encrypted';
 import type { RunDurableOptions } from './durable-run-types.ts';
 import type { RunHandlerOptions } from './run-handler-types.ts';
 
@@ -45,15 +46,7 @@ export function takeRunOptions(options: RunOptions): RunOptions {
   if (typeof crashTest === 'object') requireKnownOptions(crashTest, { of: '"crashTest"', known: ['setup', 'verify'] });
   for (const signal of signals ?? [])
     requireKnownOptions(signal, { of: 'a scripted signal', known: ['name', 'payload', 'wait', 'id', 'after'] });
-  const large = steps?.find((entry) => findEntryBlob(entry) !== undefined);
-  if (large !== undefined) {
-    const advice =
-      'Replace its `valueBlob` with `value`, or `signal.payloadBlob` with `signal.payload`, from reeve.tasks.readValue().';
-    throw new ReeveError(
-      { code: 'invalid_argument', advice },
-      `The value of step ${quoteValue(large.name)} is in the blob store.`,
-    );
-  }
+  for (const entry of steps ?? []) requireValue(entry);
   const stored = {
     signals: signals?.map((signal) => ({
       ...signal,
@@ -62,4 +55,19 @@ export function takeRunOptions(options: RunOptions): RunOptions {
     saved: encodeValue(saved, 'saved'),
   };
   return { ...options, ...copyArgument({ context, ...stored }) };
+}
+
+/** A replay would give the handler `undefined` or ciphertext in place of the value. */
+function requireValue(entry: JournalEntry): void {
+  const refusal = (problem: string, advice: string) =>
+    new ReeveError({ code: 'invalid_argument', advice }, `The value of step ${quoteValue(entry.name)} ${problem}.`);
+  if ('archived' in entry)
+    throw refusal('is not kept by history', 'Use the steps of a task that is not archived, or of runHandler().');
+  if (findEntryBlob(entry) !== undefined)
+    throw refusal(
+      'is in the blob store',
+      'Replace its `valueBlob` with `value`, or `signal.payloadBlob` with `signal.payload`, from reeve.tasks.readValue().',
+    );
+  if (isEncrypted(entry.value) || isEncrypted(entry.signal?.payload))
+    throw refusal('is encrypted', 'Read the steps through a connection that has the key.');
 }

@@ -68,6 +68,7 @@ const step = z
     closed: z.literal(true).optional().describe('Marks a wait that takes no signal, such as the loser of a race.'),
     signal: signal.optional().describe('The signal that ended a wait. A wait that succeeded without one timed out.'),
     answered: z.literal(true).optional().describe('Marks a wait whose signal was sent to it with "wait".'),
+    archived: z.literal(true).optional().describe('It comes from history, which keeps no values.'),
     startedAt: time,
     finishedAt: time.optional(),
   })

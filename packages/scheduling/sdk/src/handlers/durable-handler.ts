@@ -2,7 +2,7 @@ import { ReeveError } from '../reeve-error.ts';
 import type { AsStored } from './as-stored.ts';
 import type { DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK } from './durable-mark.ts';
-import type { Handler, HandlerParts, NamedHandler } from './handler.ts';
+import type { Handler, HandlerParts, NamedHandler, PayloadInput } from './handler.ts';
 import type { Schema } from './schema.ts';
 
 /** The definition of a durable handler, as passed to `durableHandler()`. */
@@ -49,7 +49,7 @@ export function durableHandler<Input, Payload, Result>(
 ): DeclaredDurableHandler<Input, Payload, Result>;
 export function durableHandler<Payload, Result>(
   parts: DurableHandlerParts<Payload, Payload, Result> & Named,
-): DeclaredDurableHandler<Payload, Payload, Result>;
+): DeclaredDurableHandler<PayloadInput<Payload>, Payload, Result>;
 export function durableHandler<Input, Payload, Result>(
   parts: DurableHandlerParts<Input, Payload, Result>,
 ): DurableHandler<Input, Payload, Result>;

@@ -57,7 +57,7 @@ export interface TaskContext {
    * const answer = context.stream<string>('answer');
    * for await (const token of tokens) await answer.write(token);
    */
-  readonly stream: <Value = unknown>(name: string) => StreamWriter<Value>;
+  readonly stream: <Value = unknown>(name: string) => StreamWriter<ChunkInput<Value>>;
   /** Replaces the task's published state with up to 64 KiB of JSON, or throws `stream_invalid`. Cheap enough to call often. */
   readonly publish: (state: unknown) => void;
 }
@@ -97,6 +97,16 @@ export interface SubmitChild {
   ): Promise<TaskHandle<Result>>;
   (handler: string, payload?: unknown, options?: ChildOptions): Promise<TaskHandle>;
 }
+
+/** The input of a handler without a schema. It excludes `undefined` if the handler does not expect the `null` that would arrive. */
+export type PayloadInput<Payload> = null extends Payload
+  ? Payload
+  : [Payload] extends [ReturnType<() => void>]
+    ? Payload
+    : Exclude<Payload, undefined>;
+
+/** What a stream of `Value` takes. Bare bytes arrive as text, so they fit only a stream of strings. */
+type ChunkInput<Value> = Value extends Uint8Array ? never : string extends Value ? Value | Uint8Array : Value;
 
 /** A named stream of the running task. */
 export interface StreamWriter<Value = unknown> {
@@ -211,7 +221,7 @@ export function handler<Input, Payload, Result, const Paths extends readonly str
 ): DeclaredHandler<Input, Payload, Result>;
 export function handler<Payload, Result, const Paths extends readonly string[] = readonly string[]>(
   parts: HandlerParts<Payload, Payload, Result> & Named & WithPaths<Paths, Payload | Result>,
-): DeclaredHandler<Payload, Payload, Result>;
+): DeclaredHandler<PayloadInput<Payload>, Payload, Result>;
 export function handler<Input, Payload, Result, const Paths extends readonly string[] = readonly string[]>(
   parts: HandlerParts<Input, Payload, Result> & WithPaths<Paths, Payload | Result>,
 ): Handler<Input, Payload, Result>;

@@ -13,6 +13,7 @@ export function toArchivedSteps({ steps = [], stepTries = [] }: ArchivedRun): Ta
   const tries = new Map(stepTries.map((one) => [one.name, one]));
   const entries = steps.map(({ message, ...step }) => ({
     ...step,
+    archived: true as const,
     ...tries.get(step.name),
     ...(message !== undefined && { error: { code: 'handler_failed' as const, message } }),
   }));

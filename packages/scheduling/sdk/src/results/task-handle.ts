@@ -149,8 +149,8 @@ export interface PendingSignal extends ReceivedSignal {
 
 /** The progress of a durable handler or workflow. */
 export interface TaskSteps {
-  /** Its steps, sleeps and signal waits, in the order in which they were recorded. */
-  readonly entries: readonly JournalEntry[];
+  /** Its steps, sleeps and signal waits, in the order in which they were recorded. An `archived` one has no value. */
+  readonly entries: readonly (JournalEntry & { readonly archived?: true })[];
   /** Oldest first. */
   readonly signals: readonly PendingSignal[];
 }

@@ -392,7 +392,7 @@ def test_a_task_waits_for_code_that_can_read_it(
 ) -> None:
     queue, path = new_queue(), tmp_path / "effects"
     worker = start_worker(cluster, queue)
-    task = reeve.submit("books", app.Booking(str(path)), queue=queue)
+    task = reeve.submit("books", app.Booking(str(path)), queue=queue)  # pyright: ignore[reportCallIssue]
     task.send_signal("wrong", 1)
     task.send_signal("right", "yes")
     eventually(lambda: any(one["name"] == "go" for one in read_steps(cluster, task)), "it waits")

@@ -37,6 +37,7 @@ def test_the_shared_vectors() -> None:
     for vector in VECTORS["values"]:
         assert decrypt_record(vector["encrypted"], find) == json.loads(vector["json"])
         again = find(vector["encrypted"]["key"]).encrypt_json(vector["json"].encode(), vector.get("scope"))
+        assert again.pop("check") == VECTORS["checks"][again["key"]]
         assert (again == vector["encrypted"]) == ("scope" in vector)
     for vector in VECTORS["undecryptable"]:
         with pytest.raises(ReeveError) as raised:

@@ -164,6 +164,16 @@ def test_an_async_client_without_a_default_key_finds_that_of_each_task(reeve: Re
     assert asyncio.run(signal(None, "plain")) == "plain"
 
 
+def test_a_signal_under_a_wrong_key_is_refused(reeve: Reeve, cluster: Cluster) -> None:
+    task = reeve.submit(relay, queue=THREADS)
+    mistaken = Reeve(cluster.url, encryption=Encryption(keys={"new": KEYS["old"]}))
+    with pytest.raises(ReeveError) as raised:
+        mistaken.task(task.id).send_signal("go", "wrong")
+    assert raised.value.code == "decryption_failed"
+    task.send_signal("go", SECRET)
+    assert task.result(WAIT_SECONDS) == SECRET
+
+
 def test_a_schedule_and_the_signal_of_a_submit(reeve: Reeve) -> None:
     reeve.schedules.put("secret", echo, SECRET, cron="0 0 1 1 *", queue=THREADS, encryption_key_id="old")
     assert SECRET in json.dumps(reeve.schedules.get("secret"))
@@ -194,5 +204,6 @@ def test_tasks_wait_for_a_missing_key_and_use_no_retry(reeve: Reeve, key_file: P
     tasks = [reeve.submit(echo, SECRET, queue=THREADS, once=True, encryption_key_id="late"), holder]
     for task in tasks:
         eventually(lambda task=task: read_reason(task) == "encryption_key_missing", "the task waits")
+        assert "late" in task.describe()["reason"]["message"]
     write_keys(key_file, *KEYS)
     assert [task.result(WAIT_SECONDS) for task in tasks] == [SECRET, SECRET]

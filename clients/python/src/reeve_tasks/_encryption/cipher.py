@@ -19,7 +19,7 @@ LEAD_LENGTH = 100
 
 _LOG_PIECE = re.compile(r"[^\n]{0,127}\n|[^\n]{1,128}")
 """Up to 512 bytes, because the tail of a log keeps only whole tokens."""
-_ENVELOPE_BYTES_MAX = 160
+_ENVELOPE_BYTES_MAX = 180
 """What an envelope adds to the base64 of its plaintext."""
 
 
@@ -48,9 +48,11 @@ class Cipher:
         self.key_id = key_id
         self._aead, self._associated = load_aead()(key), key_id.encode()
         self._nonce_key = hmac.digest(key, b"reeve nonce", "sha256")
+        self._check = base64.b64encode(hmac.digest(key, b"reeve check", "sha256")[:6]).decode()
+        """Lets a process without keys notice a wrong key under the right id."""
 
     def encrypt_json(self, text: bytes, scope: str | None = None) -> dict[str, str]:
-        return {"$reeve": "encrypted", "key": self.key_id, "value": self._encrypt(text, scope)}
+        return {"$reeve": "encrypted", "key": self.key_id, "value": self._encrypt(text, scope), "check": self._check}
 
     def encrypt_value(self, form: object, scope: str | None = None) -> dict[str, str]:
         return self.encrypt_json(dumps(form), scope)

@@ -187,10 +187,11 @@ class Attempt:
     def await_key(self, error: ReeveError) -> None:
         """Hands the task back. It waits for a worker that has the key, and uses no retry."""
         log.warning("task %s waits for its encryption key: %s", self.id, error)
+        report: Json = {"missingKey": error.encryption_key_id or True}
         if self._has_control.is_set():
-            self.abandon({"missingKey": True})
+            self.abandon(report)
         else:
-            self.finish({"missingKey": True})
+            self.finish(report)
 
     def _refuse(self, call: Json, error: ReeveError) -> None:
         """The key of a child or a signal is missing. A replay could not repeat an error, so a durable task waits."""

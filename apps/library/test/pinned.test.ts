@@ -75,7 +75,7 @@ test('a pinned task stays on its release until it is moved or starts over', asyn
   expect(await retried.finished()).toMatchObject({ outcome: 'failed', release: 'v1' });
   expect(await reeve.releases()).toMatchObject([{}, { release: 'v1', pinnedOnlyWorkers: 1, needed: false }, {}]);
   await retried.retry({ fresh: true });
-  await retried.sendSignal('pay');
+  await retried.sendSignal('pay', null, { id: 'again' });
   expect(await retried.result()).toEqual(['v2', 'v2', 'v2']);
 
   await kept.retry({ fromRelease: 'v1' });

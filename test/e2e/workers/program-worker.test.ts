@@ -56,7 +56,7 @@ describe('an in-process worker', () => {
     await work('many', { handlers: { meet }, concurrency: 50 });
     const tasks = await reeve.submitAll(Array.from({ length: 50 }, () => ({ handler: 'meet', queue: 'many' })));
     const results = await Promise.all(tasks.map((task) => task.result()));
-    expect(results).toEqual(tasks.map(() => ({ pid: process.pid, at: '1970-01-01T00:00:00.000Z' })));
+    expect(results).toEqual(tasks.map(() => ({ pid: process.pid, at: new Date(0) })));
   });
 
   const thrown = new TypeError('no such customer');

@@ -17,6 +17,7 @@ const FOOTPRINTS: Readonly<Record<string, number>> = {
   ),
 };
 const large = 'x'.repeat(5000);
+const medium = 'x'.repeat(1000);
 
 function classify(path: string, record: unknown, kind: GrowingWrite['kind'] = 'create') {
   const data = record === null ? null : Buffer.from(JSON.stringify(record));
@@ -31,6 +32,19 @@ test.each<[string, unknown, string | undefined, GrowingWrite['kind']?]>([
   ['statuses/00/id', { outcome: 'succeeded' }, undefined],
   ['statuses/00/id', { outcome: 'succeeded', result: large }, 'result'],
   ['statuses/00/id', { outcome: 'cancelled', log: large }, undefined],
+  ['statuses/00/id', { outcome: 'failed', log: large }, 'result'],
+  ['statuses/00/id', { outcome: 'succeeded', result: medium }, undefined],
+  ['statuses/00/id', { outcome: 'succeeded', result: medium, parent: 'p' }, 'progress'],
+  ['retries/00/id', { lastError: { message: 'no' }, suspended: { allOf: [large] } }, undefined],
+  ['retries/00/id', { log: medium }, 'detail'],
+  ['retries/00/id', { lastError: { stack: medium } }, 'detail', 'set_data'],
+  ['checkpoints/00', null, undefined],
+  ['checkpoints/00/id', { state: large }, 'follow_up'],
+  ['checkpoints/00/id', { state: large }, 'result', 'set_data'],
+  ['checkpoints/00/id', { state: 1 }, 'progress'],
+  ['schedules/00/user-1', {}, 'progress'],
+  ['schedules/00/user-1', { paused: true }, undefined, 'set_data'],
+  ['steps/00/id/hash', { value: 1 }, 'progress'],
   ['steps/00/id/hash', { value: large }, 'result'],
   ['streams/00/id/3', {}, 'result'],
   ['signals/00/id/approve~1', {}, 'preferred'],

@@ -2,10 +2,13 @@
  * Tells new work from the writes that finish work. A full coordinator applies this rule itself, and clients apply it for
  * Apache ZooKeeper. It needs only the folder names of a namespace (docs/internals/storage.md), so that the coordinator does
  * not load the task model.
+ *
+ * Whatever a handler can make large, or write repeatedly, has a priority. Only the bookkeeping of accepted work is never
+ * refused: a few small records for each task, so that it can always end its attempt, be cancelled and be deleted.
  */
 
-/** `new` is refused first, then `preferred` and `follow_up`, and `result` last. */
-export type WritePriority = 'new' | 'preferred' | 'follow_up' | 'result';
+/** `new` and `detail` are refused first, then `preferred` and `follow_up`, then `result`, and `progress` last. */
+export type WritePriority = 'new' | 'detail' | 'preferred' | 'follow_up' | 'result' | 'progress';
 
 /** A write that may take more room. */
 export interface RankedWrite {
@@ -17,10 +20,11 @@ export interface RankedWrite {
 
 /** The folders that running, cancelling and deleting tasks write to, and those that operators need. */
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
-  ...['assignments', 'batches', 'cancels', 'checkpoints', 'holds', 'notices', 'retries', 'throttles'],
+  ...['assignments', 'batches', 'cancels', 'holds', 'notices', 'throttles'],
   ...['links', 'permits', 'requests', 'sensitive'],
   ...[
     'blobs',
+    'capacity',
     'counts',
     'data-version',
     'full',
@@ -33,15 +37,17 @@ const NEVER_REFUSED: ReadonlySet<string> = new Set([
     'ticks',
     'workers',
   ],
-  ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'schedules', 'services'],
+  ...['agents', 'fleet-states', 'fleets', 'history', 'history-erased', 'host-plans', 'hosts', 'services'],
   ...['access', 'access-summary', 'audit', 'config', 'consoles', 'lease-key', 'namespaces', 'notify', 'tokens'],
   ...['sign-ins', 'sign-outs'],
   // A receipt is written with its tasks, which decide.
   ...['outboxes', 'task-token-key', 'audit-log'],
 ]);
 
-/** Up to this size, a result or a step is never refused, and an ephemeral znode is preferred. */
+/** A value up to this size is refused later than a larger one. */
 const SMALL_BYTES_MAX = 4096;
+/** The JSON of a result, errors and output that counts as bookkeeping. The znode itself takes about as much. */
+const BRIEF_LENGTH_MAX = 512;
 const MARKER = /^~(?:once$|joined-by-)/;
 const RECEIPT_PREFIX = 'id-';
 const NOTICE_HANDLER = 'reeve.notify';
@@ -54,12 +60,23 @@ export function rankWrite(write: RankedWrite, below: string): WritePriority | un
     case 'tasks':
       return write.kind === 'set_data' || name === undefined ? undefined : rankTask(write);
     case 'statuses':
-      return isSmall(write) || parseRecord(write).outcome !== 'succeeded' ? undefined : 'result';
+      return rankStatus(write);
+    case 'retries':
+      return rankRetry(write);
+    // Tasks that have a checkpoint go first, because they free its room when they finish.
+    case 'checkpoints':
+      if (name === undefined) return undefined;
+      return isSmall(write) ? 'progress' : write.kind === 'set_data' ? 'result' : 'follow_up';
     case 'steps':
-      return isSmall(write) ? undefined : 'result';
+      if (name === undefined) return undefined;
+      return isSmall(write) ? 'progress' : 'result';
     // A head stays small, so streams grow by their pages.
     case 'streams':
-      return isSmall(write) && child === undefined ? undefined : 'result';
+      if (name === undefined) return undefined;
+      return isSmall(write) && child === undefined ? 'progress' : 'result';
+    // Applications may create one for each of their users. Pausing one changes it.
+    case 'schedules':
+      return write.kind === 'set_data' || write.bytes === 0 ? undefined : 'progress';
     // A key is written with its task, which decides. The receipt of a join has no task of its own.
     case 'uniques':
       return name?.startsWith(RECEIPT_PREFIX) && write.kind !== 'set_data' ? 'follow_up' : undefined;
@@ -74,6 +91,29 @@ export function rankWrite(write: RankedWrite, below: string): WritePriority | un
     default:
       return rankOther(write);
   }
+}
+
+/**
+ * Retention bounds small statuses, except those of children, which stay for their parent. A cancelled, lost or expired task
+ * only takes over what its retry record or its last attempt had.
+ */
+function rankStatus(write: RankedWrite): WritePriority | undefined {
+  if (write.bytes <= BRIEF_LENGTH_MAX) return undefined;
+  const { outcome, parent, result, error, log, history } = parseRecord(write);
+  if (outcome !== 'succeeded' && outcome !== 'failed') return undefined;
+  if (!isSmall(write)) return 'result';
+  return parent === undefined || isBrief([result, error, log, history]) ? undefined : 'progress';
+}
+
+/** A refused retry record is written again without these fields, so they give way before any value. */
+function rankRetry(write: RankedWrite): WritePriority | undefined {
+  if (write.bytes <= BRIEF_LENGTH_MAX) return undefined;
+  const { lastError, log, logged, history } = parseRecord(write);
+  return isBrief([lastError, log, logged, history]) ? undefined : 'detail';
+}
+
+function isBrief(fields: readonly unknown[]): boolean {
+  return JSON.stringify(fields).length <= BRIEF_LENGTH_MAX;
 }
 
 /** A parent cannot finish without its children. A notification is due for work that was accepted. */

@@ -199,6 +199,8 @@ export function buildAcl(holders: RoleHolders, kind: string): readonly Acl[] {
     for (const identity of holders[role] ?? [])
       permsByIdentity.set(identity, (permsByIdentity.get(identity) ?? 0) | perms);
   }
+  // The clients of every namespace keep to it, also those without a role at the root.
+  if (kind === 'capacity') permsByIdentity.set('world:anyone', (permsByIdentity.get('world:anyone') ?? 0) | BITS.r);
   return [...permsByIdentity]
     .filter(([, perms]) => perms !== 0)
     .map(([identity, perms]) => ({ perms, id: parseIdentity(identity) }));
@@ -217,7 +219,7 @@ function parseIdentity(identity: string): Acl['id'] {
 }
 
 /** Paths that users edit and masters only maintain. A denial here should suggest the operator role, never master. */
-const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts)(?:\/|$)/;
+const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts|capacity)(?:\/|$)/;
 /** Likewise for deletions, which a user's retry or deletion of a task makes. */
 const OPERATOR_DELETIONS =
   /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|steps|streams|signals|links|requests)\//;

@@ -3,7 +3,7 @@
  * accepts writes until its heap is full, so there Reeve has it count the cluster's bytes, and its clients refuse (ADR 47).
  */
 
-import { fallBackOn } from '@reeve/base';
+import { codeOf, fallBackOn } from '@reeve/base';
 import { MEBIBYTE } from '@reeve/base/units';
 import { type RankedWrite, rankWrite, type WritePriority } from '@reeve/base/write-priority';
 import {
@@ -22,7 +22,6 @@ import {
   listQuotaFolders,
   parseStats,
   type QuotaReader,
-  setQuotaFolder,
   toQuotaFolder,
   toStatsRead,
 } from './znode-quotas.ts';
@@ -37,16 +36,27 @@ const ZOOKEEPER_CAPACITY_BYTES = 400 * MEBIBYTE;
 /** Lower than the ceilings of Reeve's coordinator, because that heap has no more room. */
 const ZOOKEEPER_RULES: Readonly<Record<WritePriority, WriteRule>> = {
   new: { ceiling: 1, code: 'quota_exceeded' },
+  detail: { ceiling: 1, code: 'throttled_op' },
   preferred: { ceiling: 1.06, code: 'quota_exceeded' },
   follow_up: { ceiling: 1.06, code: 'throttled_op' },
   result: { ceiling: 1.12, code: 'throttled_op' },
+  progress: { ceiling: 1.18, code: 'throttled_op' },
 };
 
 /**
  * The folders that grow with tasks. ZooKeeper miscounts nested quotas, and the root of the default namespace contains the
  * others. So that one is counted folder by folder.
  */
-const COUNTED_FOLDERS = [...BUCKET_FOLDERS, ...JOURNAL_FOLDERS, 'uniques', 'notices', 'idempotency'];
+const COUNTED_FOLDERS = [
+  ...BUCKET_FOLDERS,
+  ...JOURNAL_FOLDERS,
+  'uniques',
+  'notices',
+  'idempotency',
+  'holds',
+  'schedules',
+  'ticks',
+];
 
 export type Capacity =
   | { readonly server: 'reeve'; readonly capacityBytes: number }
@@ -67,8 +77,9 @@ export async function readCapacity(client: QuotaReader, root: string, options?: 
   const paths = [namespacesFolder(cluster), ...listCountedPaths(cluster)];
   const folders = [...new Set(paths.flatMap((path) => listQuotaFolders(client, path)))];
   const read = (parts: readonly ReadPart[]) => client.multiRead(parts, { ...options, ignoreChroot: true });
+  const configuredPath = (client.chroot ?? '') + toSettingPath(root);
   const [stated, features, configured, listing, ...results] = await read([
-    ...[CAPACITY_PATH, FEATURES_PATH, toQuotaFolder(client, cluster)].map((path) => ({ op: 'getData', path }) as const),
+    ...[CAPACITY_PATH, FEATURES_PATH, configuredPath].map((path) => ({ op: 'getData', path }) as const),
     { op: 'getChildren', path: namespaces },
     ...folders.map(toStatsRead),
   ]);
@@ -101,9 +112,15 @@ export async function startCounting(client: Coordination, root: string, options?
   return readCapacity(client, root, options);
 }
 
-/** Sets the capacity of a cluster on ZooKeeper. */
-export function setZooKeeperCapacity(client: Coordination, root: string, bytes: number): Promise<void> {
-  return setQuotaFolder(client, toClusterRoot(root), Buffer.from(String(bytes)));
+/** Sets the capacity of a cluster on ZooKeeper. Its root must exist, and the client must apply the roles of that root. */
+export async function setZooKeeperCapacity(client: Coordination, root: string, bytes: number): Promise<void> {
+  const [path, data] = [toSettingPath(root), Buffer.from(String(bytes))];
+  try {
+    await client.create(path, data);
+  } catch (error) {
+    if (codeOf(error) !== 'node_exists') throw error;
+    await client.setData(path, data);
+  }
 }
 
 /** Returns the `writeLimit` for a client of the cluster that has the namespace at `root`. */
@@ -130,6 +147,10 @@ function toRankedWrite(part: GrowingPart): RankedWrite {
 
 function toClusterRoot(root: string): string {
   return namespaceAt(root)?.root ?? root;
+}
+
+function toSettingPath(root: string): string {
+  return `${toClusterRoot(root)}/capacity`;
 }
 
 function listCountedPaths(root: string): readonly string[] {

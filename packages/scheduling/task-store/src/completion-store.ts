@@ -4,6 +4,7 @@ import {
   BLOB_STORE_ADVICE,
   bucketOf,
   type Completion,
+  dropDetails,
   encodeFamilyRequest,
   encodeRetry,
   encodeStatus,
@@ -40,7 +41,11 @@ interface Encoded {
   readonly isPlainSuccess: boolean;
 }
 
-type Target = CompletionWrite & { readonly client: Coordination; readonly options: RequestOptions | undefined };
+type Target = CompletionWrite & {
+  readonly client: Coordination;
+  readonly options: RequestOptions | undefined;
+  readonly skipsThrottled?: boolean;
+};
 type RetryForm = 'create' | 'setData';
 type Item = OwnedCompletion & { readonly form: RetryForm; readonly record: Encoded };
 type Refusals = readonly (Refusal | undefined)[];
@@ -99,7 +104,17 @@ function expectedForm(completion: Completion): RetryForm {
   return completion.kind === 'retry' && completion.record.attempts > 1 ? 'setData' : 'create';
 }
 
+/** Drops the details of the records for which a full coordinator has no room. Rejects if it refuses one even then. */
 async function writeItems(target: Target, items: readonly Item[]): Promise<Refusals> {
+  const refusals = await writeGroups({ ...target, skipsThrottled: true }, items);
+  const refused = items.filter((_, at) => refusals[at]?.code === 'throttled_op');
+  if (refused.length === 0) return refusals;
+  const shortened = refused.map((item) => ({ ...item, record: encode(dropDetails(item.completion)) }));
+  const second = (await writeGroups(target, shortened)).values();
+  return refusals.map((refusal) => (refusal?.code === 'throttled_op' ? second.next().value : refusal));
+}
+
+async function writeGroups(target: Target, items: readonly Item[]): Promise<Refusals> {
   const groups = groupByBatch(items);
   if (groups.length === 1) return await writeGroup(target, items);
   const refusals: (Refusal | undefined)[] = new Array(items.length);
@@ -132,7 +147,7 @@ function groupByBatch(items: readonly Item[]): readonly (readonly number[])[] {
  * by an earlier try and says nothing about the current owner.
  */
 async function writeGroup(target: Target, items: readonly Item[]): Promise<Refusals> {
-  const { client, layout, options } = target;
+  const { client, layout, options, skipsThrottled = false } = target;
   const suffix = findMarks(target, items);
   const prefix = [...(target.prefix ?? []), ...suffix];
   const [first] = items;
@@ -140,7 +155,7 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
     const check = { op: 'check', path: layout.batch(first.workerId, first.completion.batch) } as const;
     const toParts = (item: Item) => addRestart(layout, item, [outcomePart(layout, item)]);
     try {
-      return await writeMulti(client, { items, toParts, prefix: [...prefix, check], suffix }, options);
+      return await writeMulti(client, { items, toParts, prefix: [...prefix, check], suffix, skipsThrottled }, options);
     } catch (error) {
       const facts = failedMultiPart(error);
       if (facts?.failedPart !== prefix.length || facts.code !== 'no_node') throw error;
@@ -152,7 +167,7 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
       outcomePart(layout, item),
       { op: 'delete', path: layout.assignment(item.workerId, item.completion.taskId) },
     ]);
-  return writeMulti(client, { items, toParts, prefix, suffix }, options);
+  return writeMulti(client, { items, toParts, prefix, suffix, skipsThrottled }, options);
 }
 
 /** The request may come last: the primary reads the retry record before it assigns the task, and has seen the request by then. */

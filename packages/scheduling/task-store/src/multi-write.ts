@@ -21,7 +21,6 @@ const SINGLE_ITEMS_IN_FLIGHT = 64;
 
 /** Errors caused by one znode's state. Any other error, such as an ACL or quota, fails the whole write. */
 const refusalCodes: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'bad_version', 'not_empty']);
-const refusalCodesWhenFull: ReadonlySet<string> = new Set([...refusalCodes, 'quota_exceeded']);
 
 /** Items to write. Each item's operations are atomic, and share a multi with as many other items as fit. */
 export interface MultiWrite<T> {
@@ -37,6 +36,8 @@ export interface MultiWrite<T> {
   readonly skipsWhenFull?: boolean;
   /** Likewise for `no_auth`. */
   readonly skipsDenied?: boolean;
+  /** Likewise for `throttled_op`, if it is about one operation. */
+  readonly skipsThrottled?: boolean;
 }
 
 /** `writeMulti` with its client, and with the fence of a primary. */
@@ -59,8 +60,10 @@ export async function writeMulti<T>(
   options?: RequestOptions,
 ): Promise<readonly (Refusal | undefined)[]> {
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
-  const permitted = batch.skipsWhenFull === true ? refusalCodesWhenFull : refusalCodes;
-  const codes = batch.skipsDenied === true ? new Set([...permitted, 'no_auth']) : permitted;
+  const codes = new Set(refusalCodes);
+  if (batch.skipsWhenFull === true) codes.add('quota_exceeded');
+  if (batch.skipsDenied === true) codes.add('no_auth');
+  if (batch.skipsThrottled === true) codes.add('throttled_op');
   const { prefix = [], suffix = [] } = batch;
   const target = { client, prefix, suffix, codes, options, refusals, isOrdered: batch.ordered === true };
   const chunks = splitIntoMultis(client, batch);

@@ -488,10 +488,23 @@ export class PrimaryStore {
 
   /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
   write<T>(batch: Omit<MultiWrite<T>, 'prefix' | 'suffix'>, options?: RequestOptions): Promise<Refusals> {
-    const { items, toParts, ordered = false, skipsWhenFull = false, skipsDenied = false } = batch;
-    const write = { items, toParts, ordered, skipsWhenFull, skipsDenied, prefix: this.#fence } satisfies Required<
-      Omit<MultiWrite<T>, 'suffix'>
-    >;
+    const {
+      items,
+      toParts,
+      ordered = false,
+      skipsWhenFull = false,
+      skipsDenied = false,
+      skipsThrottled = false,
+    } = batch;
+    const write = {
+      items,
+      toParts,
+      ordered,
+      skipsWhenFull,
+      skipsDenied,
+      skipsThrottled,
+      prefix: this.#fence,
+    } satisfies Required<Omit<MultiWrite<T>, 'suffix'>>;
     return this.#fenced(() => writeMulti(this.#client, write, options));
   }
 

@@ -61,12 +61,6 @@ export function addQuotas(client: Coordination, paths: readonly string[], option
   return createMissing(client, znodes, options);
 }
 
-/** Sets the data of a path's quota folder, which the server ignores. */
-export async function setQuotaFolder(client: Coordination, path: string, data: Buffer): Promise<void> {
-  await createMissing(client, new Map(listQuotaFolders(client, path).map((folder) => [folder, null])));
-  await client.multi([{ op: 'setData', path: toQuotaFolder(client, path), data }], { ignoreChroot: true });
-}
-
 /** Removes a path's quota. Idempotent. */
 export async function removeQuota(client: Coordination, path: string): Promise<void> {
   const folder = toQuotaFolder(client, path);

@@ -19,6 +19,7 @@ export * from './lifecycle/attempt-history.ts';
 export * from './lifecycle/coordinator-clock.ts';
 export * from './lifecycle/deadlines.ts';
 export * from './lifecycle/declared-options.ts';
+export { dropDetails } from './lifecycle/drop-details.ts';
 export * from './lifecycle/handler-defaults.ts';
 export * from './lifecycle/handler-failures.ts';
 export { buildKeyWait } from './lifecycle/key-wait.ts';

@@ -1,8 +1,9 @@
 import { formatMebibytes } from '@reeve/base';
 import { MEBIBYTE } from '@reeve/base/units';
+import type { Capacity } from '@reeve/task-store';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
+import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { withSettings } from '../../settings.ts';
@@ -31,9 +32,12 @@ export function addCoordinatorCapacity(coordinator: Command, act: Act): void {
 }
 
 async function showCapacity(context: Context, { set }: RawCapacity): Promise<ExitCode> {
-  const { readCapacity, setZooKeeperCapacity } = await import('@reeve/task-store');
+  const { createRoot, readCapacity, setZooKeeperCapacity } = await import('@reeve/task-store');
+  const { Layout } = await import('@reeve/tasks');
   const { root } = context.settings;
-  const capacity = await withClient(context, async (client) => {
+  // The setting gets its ACL from the roles of the cluster's root.
+  const scope = set === undefined ? context : withoutNamespace(context);
+  const capacity = await withClient(scope, async (client) => {
     const found = await readCapacity(client, root);
     if (set === undefined) return found;
     if (found.server === 'reeve')
@@ -41,10 +45,17 @@ async function showCapacity(context: Context, { set }: RawCapacity): Promise<Exi
         '--set applies only to Apache ZooKeeper',
         "The capacity of Reeve's coordinators follows from their --memory-limit.",
       );
+    await createRoot(client, new Layout(scope.settings.root));
     await setZooKeeperCapacity(client, root, set * MEBIBYTE);
     return readCapacity(client, root);
   });
-  const used = capacity.server === 'zookeeper' ? `, of which ${formatMebibytes(capacity.usedBytes)} are used` : '';
-  await context.output.show(capacity, () => `Capacity: ${formatMebibytes(capacity.capacityBytes)}${used}`);
+  await context.output.show(capacity, () => formatCapacity(capacity));
   return EXIT_CODES.ok;
+}
+
+function formatCapacity(capacity: Capacity): string {
+  const total = `Capacity: ${formatMebibytes(capacity.capacityBytes)}`;
+  if (capacity.server === 'reeve') return total;
+  if (capacity.isCounted) return `${total}, of which ${formatMebibytes(capacity.usedBytes)} are used`;
+  return `${total}, but ZooKeeper does not count this namespace. Start a master that may create znodes below /zookeeper/quota.`;
 }

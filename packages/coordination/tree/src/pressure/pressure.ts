@@ -28,9 +28,11 @@ const ROOM_FACTOR = 4;
 /** The usage at which a priority is refused for every owner. Clients retry after `throttled_op`. */
 const RULES: Readonly<Record<WritePriority, { readonly ceiling: number; readonly error: ErrorName }>> = {
   new: { ceiling: 1.25, error: 'quota_exceeded' },
+  detail: { ceiling: 1.25, error: 'throttled_op' },
   preferred: { ceiling: 1.4, error: 'quota_exceeded' },
   follow_up: { ceiling: 1.4, error: 'throttled_op' },
   result: { ceiling: 1.6, error: 'throttled_op' },
+  progress: { ceiling: 1.7, error: 'throttled_op' },
 };
 
 /** A member that is down must not stop the others with its full disk. Its capacity counts on: it has to restart. */

@@ -1,7 +1,14 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { isFinalBlobError, type WorkerStore } from '@reeve/task-store';
-import { type CheckpointRecord, STREAM_TAKEN, type StreamFailure, type StreamWrite, type TaskId } from '@reeve/tasks';
+import {
+  type CheckpointRecord,
+  isWorkflow,
+  STREAM_TAKEN,
+  type StreamFailure,
+  type StreamWrite,
+  type TaskId,
+} from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
@@ -16,7 +23,12 @@ import { OutputRecorder } from './output-recorder.ts';
 import type { ProgressWriter } from './progress-writer.ts';
 import type { ValueTransfers } from './value-transfers.ts';
 
+/** The refusals of a checkpoint after which its task is deferred: about 15 seconds. An HTTP worker's poll waits for them. */
+const REFUSALS_MAX = { local: 15, remote: 3 } as const;
+
 interface AttemptRequestsOptions {
+  readonly kind: keyof typeof REFUSALS_MAX;
+  readonly deferForRoom: (active: ActiveAssignment) => void;
   /** The session's live assignments. */
   readonly assignments: ReadonlyMap<TaskId, ActiveAssignment>;
   readonly isOver: () => boolean;
@@ -79,8 +91,9 @@ export class AttemptRequests {
     const { taskId, checkpoint } = spec;
     const active = this.#assignments.get(taskId);
     const isActive = () => active?.phase === 'open' && this.#assignments.get(taskId) === active;
-    const { store, values, logger } = this.#options;
+    const { store, values, logger, kind, deferForRoom } = this.#options;
     let record = stored;
+    let refusals = 0;
     const write = async (): Promise<SaveAnswer> => {
       if (active === undefined || !isActive()) return 'taken';
       try {
@@ -90,7 +103,18 @@ export class AttemptRequests {
         if (isFinalBlobError(error)) return { refused: error.message };
         throw error;
       }
-      return store.save({ taskId, batch: active.batch, isActive }, record);
+      try {
+        return await store.save({ taskId, batch: active.batch, isActive }, record);
+      } catch (error) {
+        // A workflow can wait for room, because it holds no slot.
+        if (codeOf(error) !== 'throttled_op' || isWorkflow(spec)) throw error;
+        // No later attempt would read it.
+        if (active.assignment.repeat === 'once') return 'saved';
+        refusals += 1;
+        if (refusals < REFUSALS_MAX[kind] || !isActive()) throw error;
+        deferForRoom(active);
+        return 'taken';
+      }
     };
     const answer = await retry<SaveAnswer>(write, {
       backoff: retryBackoff,

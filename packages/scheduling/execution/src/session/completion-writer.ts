@@ -114,7 +114,8 @@ export class CompletionWriter {
       const results = await this.#tryWrite(batch, () => this.#options.store.finish(batch));
       if (results === undefined) {
         for (const { taskId } of batch) this.#doubtful.add(taskId);
-        this.#completions.unshift(...batch);
+        // At the front, a result for which a full coordinator has no room would hold up the outcomes that make room.
+        this.#completions.push(...batch);
       } else if (!this.#stopped) {
         for (const [i, { taskId }] of batch.entries()) this.#release(taskId, results[i] ?? 'taken');
       }

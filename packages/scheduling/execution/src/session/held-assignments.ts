@@ -24,6 +24,13 @@ import type { WorkerRegistration } from './worker-registration.ts';
 
 const RESTARTED = { code: 'handler_exited', message: "The handler's process ended before the attempt finished" };
 
+const NO_ROOM: Failure = {
+  kind: 'failed',
+  error: { code: 'deferred', errorCode: 'coordinator_full', message: 'The coordinator has no room for the checkpoint' },
+  retry: 'later',
+  tryAfterMs: 60_000,
+};
+
 interface HeldAssignmentsOptions
   extends Pick<WorkerSessionOptions, 'store' | 'pool' | 'settings' | 'logger' | 'remote'> {
   readonly values: AttemptValues;
@@ -200,6 +207,12 @@ export class HeldAssignments {
     if (specs.length === 0) return;
     const facts = { workerId: this.#workerId, count: specs.length };
     this.#options.logger.info({ event: 'tasks_handed_back', ...facts }, 'handed back tasks that had not started');
+  }
+
+  /** Aborts an attempt whose checkpoint does not fit, and defers its task. Its slot goes to tasks that can make room. */
+  deferForRoom(active: ActiveAssignment): void {
+    this.finish(active, NO_ROOM);
+    if (active.attemptSpec !== undefined) this.#options.pool.abort(active.attemptSpec, 'session_lost');
   }
 
   /** The assignment was removed by another process: the worker knows of its own writes before their events arrive. */

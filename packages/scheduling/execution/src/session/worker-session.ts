@@ -96,7 +96,14 @@ export class WorkerSession {
     });
     this.#watcher = new AssignmentIntake({ ...parts, held: this.#held, lease: this.#lease }).watcher;
     const isOver = () => this.#phase === 'over';
-    this.requests = new AttemptRequests({ ...parts, assignments: this.#held.all, isOver, clock });
+    this.requests = new AttemptRequests({
+      ...parts,
+      assignments: this.#held.all,
+      isOver,
+      clock,
+      kind,
+      deferForRoom: (active) => this.#held.deferForRoom(active),
+    });
     this.#live = this.#createLiveSettings();
   }
 

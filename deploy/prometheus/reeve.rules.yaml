@@ -175,6 +175,23 @@ groups:
           summary: Coordinator {{ $labels.instance }} is full
           description: It refuses new work, from the largest namespace first. Drain or delete a backlog, or add memory or disk space.
 
+      # Every master reports the same figures.
+      - alert: ReeveZooKeeperNearlyFull
+        expr: 0.75 <= max by (job) (reeve_zookeeper_used_bytes / reeve_zookeeper_capacity_bytes) < 0.95
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Reeve uses {{ $value | humanizePercentage }} of its capacity on ZooKeeper
+          description: It will refuse new work soon. Drain or delete a backlog, or see "reeve coordinator capacity --help".
+
+      - alert: ReeveZooKeeperFull
+        expr: max by (job) (reeve_zookeeper_used_bytes / reeve_zookeeper_capacity_bytes) >= 0.95
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Reeve has used up its capacity on ZooKeeper
+          description: It refuses new work in all namespaces. Drain or delete a backlog, or see "reeve coordinator capacity --help".
+
       # Only the leader reports this. Without its labels, a change of leader does not restart the two minutes.
       - alert: ReeveCoordinatorMissing
         expr: max by (job) (quorum_size - 1 - synced_followers) > 0

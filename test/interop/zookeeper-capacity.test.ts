@@ -1,14 +1,25 @@
+import { createHash, randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { AccessStore, openAt } from '@reeve/access';
 import { codeOf } from '@reeve/base';
 import { MEBIBYTE } from '@reeve/base/units';
 import { type Client, type ClientOptions, connect as connectClient } from '@reeve/client';
+import { runWorker } from '@reeve/library/worker';
 import { connect, type Reeve } from '@reeve/sdk';
-import { initialise, NamespaceStore, readCapacity, setZooKeeperCapacity, toWriteLimit } from '@reeve/task-store';
-import { Layout } from '@reeve/tasks';
+import {
+  initialise,
+  NamespaceStore,
+  readCapacity,
+  setZooKeeperCapacity,
+  toWriteLimit,
+  WorkerStore,
+} from '@reeve/task-store';
+import { type Completion, decodeRetry, decodeStatus, Layout, newTaskId, type TaskId } from '@reeve/tasks';
 import {
   atTestEnd,
   type Engine,
   eventuallyPasses,
+  freePort,
   RawClient,
   startApacheZooKeeper,
   startProcess,
@@ -89,11 +100,55 @@ describe('a flood of a cluster behind a chroot', () => {
     expect(output).toMatch(/CRITICAL - Reeve uses 16 MiB of its capacity of 16 MiB.*has a heap of 2\d\d MiB/s);
   });
 
+  test('shows in status, coordinator status and the metrics of a master', async () => {
+    const problem = expect.stringContaining('Reeve uses 16 MiB of its capacity of 16 MiB');
+    const [status, ensemble] = await Promise.all([run('status'), run('coordinator', 'status')]);
+    expect([status, ensemble]).toEqual([
+      { code: 0, output: problem },
+      { code: 1, output: problem },
+    ]);
+    const port = await freePort();
+    const argv = command('master', '--connect', servers, '--session-timeout', '10s', '--metrics-port', String(port));
+    const master = await startProcess(argv, { ready: /elected as primary/, readyDeadlineMs: 60_000 });
+    await eventuallyPasses(async () => {
+      const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+      expect(metrics).toMatch(/^reeve_zookeeper_capacity_bytes\S* 16777216$/m);
+      expect(metrics).toMatch(/^reeve_zookeeper_used_bytes\S* 1[67]\d{6}$/m);
+    });
+    await master.stop();
+  }, 90_000);
+
   test('is accepted again once there is room', async () => {
     await run('coordinator', 'capacity', '--set', '32M');
     await eventuallyPasses(async () => void (await images.submit('import', PAYLOAD)));
   });
 });
+
+test('a checkpoint without room defers its task, which frees its slot and finishes once there is room', async () => {
+  const servers = `${engine.address}/checkpoints`;
+  const argv = command('master', '--connect', servers, '--session-timeout', '10s');
+  const master = await startProcess(argv, { ready: /elected as primary/, readyDeadlineMs: 60_000 });
+  const [cluster, admin] = await Promise.all([connect({ connect: servers }), open({ servers })]);
+  const deferred = await cluster.submit('save', null, { retries: 0 });
+  const once = await cluster.submit('save', null, { once: true });
+  await setZooKeeperCapacity(admin, '/reeve', 1);
+  const worker = await runWorker({
+    connect: servers,
+    concurrency: 1,
+    signals: [],
+    handlers: { save: (_payload, { save }) => save('x'.repeat(60_000)).then(() => 'saved') },
+  });
+  expect(await once.result()).toBe('saved');
+  const layout = new Layout('/reeve');
+  const record = decodeRetry((await admin.getData(layout.retry(deferred.taskId as TaskId))).data);
+  expect(record).toMatchObject({ deferrals: 1, lastError: { code: 'deferred' } });
+  for (const { taskId } of [deferred, once])
+    expect(await admin.exists(layout.checkpoint(taskId as TaskId))).toBeUndefined();
+  await setZooKeeperCapacity(admin, '/reeve', 16 * MEBIBYTE);
+  await deferred.start();
+  expect(await deferred.result()).toBe('saved');
+  await Promise.all([worker.stop(), cluster.close(), master.stop()]);
+}, 120_000);
 
 test('a full cluster refuses new work first, results last, and small outcomes never', async () => {
   const layout = new Layout('/ranks');
@@ -122,6 +177,45 @@ test('a full cluster refuses new work first, results last, and small outcomes ne
   expect(await tryAll(1.01)).toEqual(['quota_exceeded', undefined, undefined, undefined]);
   expect(await tryAll(1.1)).toEqual(['quota_exceeded', 'throttled_op', undefined, undefined]);
   expect(await tryAll(1.2)).toEqual(['quota_exceeded', 'throttled_op', 'throttled_op', undefined]);
+});
+
+test('a full cluster records failures without their output, and keeps a final error whole', async () => {
+  const layout = new Layout('/details');
+  await initialise(client, layout);
+  await setZooKeeperCapacity(client, layout.root, 1);
+  const [retried, failed] = [newTaskId(1, randomBytes(10)), newTaskId(2, randomBytes(10))];
+  await client.create(`${layout.assignments}/w`, null);
+  for (const taskId of [retried, failed]) await client.create(layout.assignment('w', taskId), null);
+  const log = 'x'.repeat(16_000);
+  const error = { code: 'handler_failed', message: '"'.repeat(149), stack: 'at'.repeat(1_000) };
+  const completions: readonly Completion[] = [
+    { kind: 'retry', taskId: retried, record: { attempts: 1, workersLost: 0, notBefore: 7, log, lastError: error } },
+    { kind: 'final', taskId: failed, status: { outcome: 'failed', attempts: 1, finishedAt: 1, log, error } },
+  ];
+  const store = new WorkerStore(await open({ writeLimit: toWriteLimit(layout.root) }), 'w', layout);
+  expect(await store.finish(completions)).toEqual(['written', 'written']);
+  const dropped = expect.stringContaining('dropped');
+  expect(decodeRetry((await client.getData(layout.retry(retried))).data)).toEqual({
+    ...{ attempts: 1, workersLost: 0, notBefore: 7, log: dropped },
+    lastError: { code: error.code, message: error.message },
+  });
+  expect(decodeStatus((await client.getData(layout.status(failed))).data)).toMatchObject({ error, log: dropped });
+});
+
+test('only an operator may set the capacity, and every client may read it', async () => {
+  const root = '/guarded';
+  const identify = (name: string) => `digest:${name}:${createHash('sha1').update(`${name}:pw`).digest('base64')}`;
+  const openAs = (name: string) =>
+    openAt(root, (aclOf) => open({ aclOf, auth: [{ scheme: 'digest', auth: Buffer.from(`${name}:pw`) }] }));
+  await client.create(root, null);
+  await setZooKeeperCapacity(client, root, 1_000);
+  const access = new AccessStore(await openAs('ada'), root);
+  await access.assign({ operator: [identify('ada')], viewer: [identify('vic')] });
+  await access.apply();
+  for (const other of [client, await openAs('vic')])
+    await expect(setZooKeeperCapacity(other, root, 2_000)).rejects.toMatchObject({ code: 'no_auth' });
+  await setZooKeeperCapacity(await openAs('ada'), root, 3_000);
+  expect(await readCapacity(client, `${root}/namespaces/images`)).toMatchObject({ capacityBytes: 3_000 });
 });
 
 test('a write that waits for the usage keeps its place among the requests of its session', async () => {

@@ -28,6 +28,9 @@ const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 /** monitoring.test.ts causes the first. The others need `reeve serve`, a backup schedule, a database, or damaged data. */
 const NOT_CAUSED_HERE = [
+  // zookeeper-capacity.test.ts checks their series.
+  'ReeveZooKeeperNearlyFull',
+  'ReeveZooKeeperFull',
   ...['ReeveCertificateExpiring', 'ReeveComponentDown', 'ReeveBackupFailing', 'ReeveBackupStale'],
   ...['ReeveOutboxRelayDown', 'ReeveOutboxLate', 'ReeveOutboxInvalidRows'],
   ...['ReeveReplicasDiffer', 'ReeveReplicasDiffered', 'ReeveReplicationCorrupted'],

@@ -45,8 +45,14 @@ const shown = [
   }),
 ];
 
-/** Their series exist only after a fault, with TLS or in `reeve serve`. alerts.test.ts and monitoring.test.ts cover them. */
-const CONDITIONAL_ALERTS = ['ReeveTaskLost', 'ReeveTicksSkipped', 'ReeveCertificateExpiring', 'ReeveComponentDown'];
+/**
+ * Their series exist only after a fault, with TLS, in `reeve serve` or on Apache ZooKeeper. alerts.test.ts,
+ * monitoring.test.ts and zookeeper-capacity.test.ts cover them.
+ */
+const CONDITIONAL_ALERTS = [
+  ...['ReeveTaskLost', 'ReeveTicksSkipped', 'ReeveCertificateExpiring', 'ReeveComponentDown'],
+  ...['ReeveZooKeeperNearlyFull', 'ReeveZooKeeperFull'],
+];
 
 /** Every other query of both files, with its alert or panel name. */
 const queries = [

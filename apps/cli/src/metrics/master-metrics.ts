@@ -4,6 +4,7 @@ import { BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
 import type { Health } from '../processes/parent.ts';
 import { watchBackups } from './master-backup-metrics.ts';
+import { watchCapacity } from './master-capacity-metrics.ts';
 import { watchOutboxes } from './master-outbox-metrics.ts';
 import type { ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';
@@ -40,6 +41,7 @@ export class MasterMetrics implements ProcessMetrics {
   watch(master: RunningMaster): void {
     this.#master = master;
     watchBackups(this.registry, master);
+    watchCapacity(this.registry, master);
     watchOutboxes(this.registry, master);
     new Gauge({
       name: 'reeve_master_primary',

@@ -2,7 +2,7 @@ import { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Client, createClient } from '@reeve/client';
-import { readBackupRecord, readOutboxes, toWriteLimit } from '@reeve/task-store';
+import { type Capacity, readBackupRecord, readCapacity, readOutboxes, toWriteLimit } from '@reeve/task-store';
 import {
   type BackupRecord,
   Layout,
@@ -33,6 +33,8 @@ export interface RunningMaster {
   surveys(): ReadonlyMap<string, TermSurvey>;
   /** Reads what the cluster knows about its backups. Resolves to undefined if no coordinator answers within a second. */
   readBackups(): Promise<BackupRecord | undefined>;
+  /** Reads the cluster's capacity. Resolves to undefined if no coordinator answers within a second. */
+  readCapacity(): Promise<Capacity | undefined>;
   /** Reads the outboxes of the namespaces in which it is primary. Omits a namespace that takes over a second. */
   readOutboxes(): Promise<readonly (OutboxState & { readonly namespace: string })[]>;
   /** The name of the root namespace. */
@@ -109,6 +111,11 @@ class Master implements RunningMaster {
   async readBackups(): Promise<BackupRecord | undefined> {
     if (this.#client?.state !== 'connected') return undefined;
     return readBackupRecord(this.#client, this.#settings.root, { timeoutMs: 1_000 }).catch(() => undefined);
+  }
+
+  async readCapacity(): Promise<Capacity | undefined> {
+    if (this.#client?.state !== 'connected') return undefined;
+    return readCapacity(this.#client, this.#settings.root, { timeoutMs: 1_000 }).catch(() => undefined);
   }
 
   async readOutboxes(): ReturnType<RunningMaster['readOutboxes']> {

@@ -73,14 +73,17 @@ async function readStatus(reeve: Reeve, context: Context): Promise<Status> {
   const { readOtherProcesses } = await import('./read-other-processes.ts');
   const { readBackups } = await import('./read-backups.ts');
   const { readOutboxStatuses } = await import('../outbox/status.ts');
-  const [overview, history, backups, outboxes, coordinatorProblems, otherProcesses] = await Promise.all([
+  const { readCapacityProblems } = await import('./read-zookeeper.ts');
+  const [overview, history, backups, outboxes, ensembleProblems, capacityProblems, otherProcesses] = await Promise.all([
     reeve.status({ signal }),
     readHistoryState(reeve, { signal }),
     readBackups(reeve, { signal }),
     readOutboxStatuses(reeve, { signal }),
     readCoordinatorProblems(context),
+    readCapacityProblems(reeve, { signal }),
     readOtherProcesses(reeve, { signal }),
   ]);
+  const coordinatorProblems = [...capacityProblems, ...ensembleProblems];
   const blobProblems = findBlobProblems(history);
   const missingStandby = describeMissingStandby(history);
   return {

@@ -40,15 +40,21 @@ export function listZooKeeperProblems(
   return [...checkCapacity(capacity), ...warnings.map((message) => ({ severity: 'warning', message }) as const)];
 }
 
-function checkCapacity({ usedBytes, capacityBytes, isCounted }: ZooKeeperCapacity): readonly ZooKeeperProblem[] {
+/** Reports a cluster that is full, or nearly so. */
+export function checkUsage({ usedBytes, capacityBytes }: ZooKeeperCapacity): ZooKeeperProblem | undefined {
   const usage = `Reeve uses ${formatMebibytes(usedBytes)} of its capacity of ${formatMebibytes(capacityBytes)} on ZooKeeper`;
   const advice = 'drain or delete a backlog, or see "reeve coordinator capacity --help"';
-  if (usedBytes >= capacityBytes)
-    return [{ severity: 'critical', message: `${usage}, and refuses new work; ${advice}` }];
-  if (usedBytes >= NEARLY_FULL_SHARE * capacityBytes) return [{ severity: 'warning', message: `${usage}; ${advice}` }];
+  if (usedBytes >= capacityBytes) return { severity: 'critical', message: `${usage}, and refuses new work; ${advice}` };
+  if (usedBytes >= NEARLY_FULL_SHARE * capacityBytes) return { severity: 'warning', message: `${usage}; ${advice}` };
+  return undefined;
+}
+
+export function checkCapacity(capacity: ZooKeeperCapacity): readonly ZooKeeperProblem[] {
+  const problem = checkUsage(capacity);
+  if (problem !== undefined) return [problem];
   const message =
     'ZooKeeper does not count this namespace, so a backlog can exhaust its heap; start a master that may create znodes below /zookeeper/quota';
-  return isCounted ? [] : [{ severity: 'warning', message }];
+  return capacity.isCounted ? [] : [{ severity: 'warning', message }];
 }
 
 function checkHeap({ envi, mntr }: ServerAnswers, { usedBytes, capacityBytes }: ZooKeeperCapacity): string | undefined {

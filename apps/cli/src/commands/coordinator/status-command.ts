@@ -1,8 +1,8 @@
-import { formatZxid } from '@reeve/base';
+import { formatZxid, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type EnsembleView, listCertificateProblems, type MemberStatus, queryEnsemble } from '@reeve/console/ensemble';
 import type { Command } from 'commander';
-import type { Context } from '../../context.ts';
+import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { duration } from '../../input/duration.ts';
 import { clientTls } from '../../input/tls-files.ts';
@@ -19,6 +19,14 @@ const STATUS_EXIT_CODES = { whole: 0, degraded: 1, no_quorum: 2 } as const satis
 
 /** Polling interval of `--wait`. */
 const POLL_MS = 500;
+const CAPACITY_TIMEOUT_MS = 3_000;
+
+interface Status extends EnsembleView {
+  /** Present if the cluster has used up its capacity on Apache ZooKeeper, or nearly so. */
+  readonly capacityProblem?: string;
+  /** Why the capacity could not be read. */
+  readonly capacityError?: string;
+}
 
 export function addCoordinatorStatus(coordinator: Command, act: Act): void {
   const command = coordinator
@@ -26,8 +34,8 @@ export function addCoordinatorStatus(coordinator: Command, act: Act): void {
     .summary('Show the health of the ensemble')
     .description(
       'Show the role, epoch and replication lag of each server in --connect. Also works with ZooKeeper servers, ' +
-        'and shows more for those that allow "mntr". Exits with 0 if healthy, 1 if degraded, and 2 without a ' +
-        'quorum.',
+        'and shows more for those that allow "mntr". Exits with 0 if healthy, 1 if degraded or nearly full, ' +
+        'and 2 without a quorum.',
     )
     .option('--wait <duration>', 'Wait up to this long for the ensemble to become healthy', duration);
   withSettings(command)
@@ -42,9 +50,10 @@ interface RawStatus {
   readonly wait?: number;
 }
 
-async function showStatus({ settings, output, signal }: Context, { wait = 0 }: RawStatus): Promise<ExitCode> {
+async function showStatus(context: Context, { wait = 0 }: RawStatus): Promise<ExitCode> {
+  const { settings, output, signal } = context;
   const { tls } = clientTls(settings.tls);
-  const poll = () => queryEnsemble(settings.connect, tls);
+  const poll = async () => addCapacity(await queryEnsemble(settings.connect, tls), context);
   const giveUpAt = performance.now() + wait;
   let view = await poll();
   while (view.status !== 'whole' && performance.now() < giveUpAt) {
@@ -55,10 +64,32 @@ async function showStatus({ settings, output, signal }: Context, { wait = 0 }: R
   return STATUS_EXIT_CODES[view.status];
 }
 
+/** Apache ZooKeeper does not know the capacity, so that takes a session. Reeve's coordinators report it themselves. */
+async function addCapacity(view: EnsembleView, context: Context): Promise<Status> {
+  if (view.status === 'no_quorum' || view.members.some(({ clusterId }) => clusterId !== undefined)) return view;
+  const { readCapacity } = await import('@reeve/task-store');
+  const { checkUsage } = await import('../cluster/zookeeper-problems.ts');
+  const cluster = withoutNamespace(context);
+  try {
+    const capacity = await withClient(
+      cluster,
+      (client) => readCapacity(client, cluster.settings.root, { timeoutMs: CAPACITY_TIMEOUT_MS }),
+      { connectTimeoutMs: CAPACITY_TIMEOUT_MS },
+    );
+    const problem = capacity.server === 'zookeeper' ? checkUsage(capacity) : undefined;
+    return problem === undefined ? view : { ...view, status: 'degraded', capacityProblem: problem.message };
+  } catch (error) {
+    context.signal.throwIfAborted();
+    return { ...view, capacityError: messageOf(error) };
+  }
+}
+
 /** Formats a summary line, a table of members, and the advice of those that cannot join. */
-export function formatEnsemble(view: EnsembleView, output: Pick<Output, 'colors' | 'width'>): string {
+export function formatEnsemble(view: Status, output: Pick<Output, 'colors' | 'width'>): string {
   const advice = view.members.flatMap(({ address, obstacle }) => (obstacle ? `${address}: ${obstacle.message}.` : []));
   const notes = [
+    ...(view.capacityProblem === undefined ? [] : [`${view.capacityProblem}.`]),
+    ...(view.capacityError === undefined ? [] : [`Cannot check the capacity: ${view.capacityError}`]),
     ...advice,
     ...(view.nonMembers ?? []).map(
       (address) => `${address} is not a member of the ensemble. Remove it from --connect.`,

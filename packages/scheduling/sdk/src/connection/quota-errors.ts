@@ -21,6 +21,7 @@ export async function toCoordinatorFull(
   if (await mayHaveHardQuota(client, cause.facts.path ?? '', options).catch(() => true)) return undefined;
   const advice = 'Retry later. "reeve status --check" shows the cause. To make room, drain or delete a backlog.';
   const facts = { code: 'coordinator_full', reason: cause.code, retryAfterMs: FULL_RETRY_AFTER_MS, advice } as const;
-  const message = 'The coordinator is full and refuses new work: its memory or its disk is used up.';
+  const message =
+    'The coordinator is full and refuses new work: the cluster has reached its capacity, or a disk is nearly full.';
   return new ReeveError(facts, message, { cause });
 }

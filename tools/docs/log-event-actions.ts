@@ -76,7 +76,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   disk_full: 'Free some space. The coordinator then resumes on its own.',
   disk_slow: 'Give `dataLogDir` a faster or dedicated disk.',
   dynamic_config_unwritten: 'Make the file and its directory writable, and update it before the next start.',
-  encryption_key_missing: 'Give the worker the key in `keyId`. If that key was deleted, cancel its tasks with `--force`.',
+  encryption_key_missing:
+    'Give the worker the key in `keyId`. If that key was deleted, cancel its tasks with `--force`.',
   ensemble_secret_exposed: 'Make the secret file readable only by its owner.',
   fleet_record_unusable: 'Upgrade the masters if other processes are newer. Otherwise apply the fleet file again.',
   fleet_rolled_back: 'Read `reason` and `reeve fleet get NAME`, fix the release, and apply it again.',

@@ -62,6 +62,7 @@ export class Client implements Coordination {
   readonly #session: Session;
   readonly #chroot: Chroot;
   readonly #writeContext: WriteContext;
+  readonly #gate: WriteGate | undefined;
 
   constructor(options: ClientOptions) {
     this.#settings = completeOptions(options);
@@ -69,6 +70,7 @@ export class Client implements Coordination {
     this.#writeContext = { chroot: this.#chroot, aclOf: this.#settings.aclOf };
     const { writeLimit } = this.#settings;
     const gate = writeLimit && this.#createGate(writeLimit);
+    this.#gate = gate;
     this.#session = new Session(this.#settings, gate && ((request) => gate.admit(request)));
     this.#session.start();
   }
@@ -83,6 +85,11 @@ export class Client implements Coordination {
 
   get chroot(): string {
     return this.#settings.chroot;
+  }
+
+  /** Whether the `writeLimit` has found that the server refuses writes before it runs out of memory. */
+  get isServerGuarded(): boolean {
+    return this.#gate?.isUnlimited === true;
   }
 
   get state(): SessionState {

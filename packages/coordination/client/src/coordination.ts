@@ -176,6 +176,8 @@ export interface Coordination {
   multi(parts: readonly TransactionPart[], options?: MultiOptions): Promise<readonly TransactionResult[]>;
   /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
   partBytes?(part: TransactionPart): number;
+  /** Whether the server is known to refuse writes before it runs out of memory. */
+  readonly isServerGuarded?: boolean;
   /**
    * Performs up to 1,000 reads atomically, in one request. A longer list is read in order, 1,000 at a time. For a list
    * whose size in bytes is unknown, use `readMany`.

@@ -1,5 +1,5 @@
 /*
- * What Apache ZooKeeper 3.8 to 3.10 takes with its default settings. The client keeps to it on every server. Its default
+ * What Apache ZooKeeper 3.8 to 3.10 takes with its default settings. The client keeps to it by default. Its default
  * `requestBytesMax` and `replyBytesMax` are within `jute.maxbuffer` and `multiRead.maxResponseBytes`.
  */
 

@@ -38,6 +38,11 @@ export class WriteGate {
     this.#options = options;
   }
 
+  /** Whether the server is known to protect itself. */
+  get isUnlimited(): boolean {
+    return this.#usage === 'unlimited';
+  }
+
   /** Returns false if the request has to wait for a reading. Turns a write for which there is no room into a refusal. */
   admit(request: Request): boolean {
     const { parts } = request.call;

@@ -5,12 +5,13 @@ import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
 
 /** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;
-/** The size of a rare multi that is better not split: half of the 1 MB request limit. */
+/** Half of the 1 MB request limit. On Apache ZooKeeper, only a rare multi that is better not split is this large. */
 const LARGE_MULTI_BYTES = 512 * 1024;
 /** The largest item that can be written at all, with room for a fence. */
 export const ITEM_BYTES_MAX = 1_000_000;
 /** Maximum concurrent multis per call. Full ones fill the client's window of 1 MiB. */
 export const REQUESTS_IN_FLIGHT = 16;
+const LARGE_REQUESTS_IN_FLIGHT = 4;
 /**
  * A multi reports only its first refusal, so each one costs a round trip. After this many, the other items are likely to be
  * refused too, as when a committed multi is repeated because its reply was lost.
@@ -66,9 +67,12 @@ export async function writeMulti<T>(
   if (batch.skipsThrottled === true) codes.add('throttled_op');
   const { prefix = [], suffix = [] } = batch;
   const target = { client, prefix, suffix, codes, options, refusals, isOrdered: batch.ordered === true };
-  const chunks = splitIntoMultis(client, batch);
+  const [bytesMax, inFlightMax] = client.isServerGuarded
+    ? [LARGE_MULTI_BYTES, LARGE_REQUESTS_IN_FLIGHT]
+    : [MULTI_BYTES_TARGET, REQUESTS_IN_FLIGHT];
+  const chunks = splitIntoMultis(client, batch, bytesMax);
   if (batch.ordered || batch.items.length <= 1) for (const chunk of chunks) await writeChunk(target, chunk);
-  else await eachLimited(chunks, REQUESTS_IN_FLIGHT, (chunk) => writeChunk(target, chunk));
+  else await eachLimited(chunks, inFlightMax, (chunk) => writeChunk(target, chunk));
   return refusals;
 }
 
@@ -180,13 +184,17 @@ export function failedMultiPart(error: unknown): { readonly code: string; readon
 }
 
 /** Lazily splits the items into groups that fit into one multi. */
-function* splitIntoMultis<T>(client: Coordination, { items, toParts }: MultiWrite<T>): Generator<readonly Written[]> {
+function* splitIntoMultis<T>(
+  client: Coordination,
+  { items, toParts }: MultiWrite<T>,
+  bytesMax: number,
+): Generator<readonly Written[]> {
   let chunk: Written[] = [];
   let bytes = 0;
   for (let index = 0; index < items.length; index += 1) {
     const parts = toParts(items[index] as T);
     const size = measureParts(client, parts);
-    if (chunk.length > 0 && (chunk.length === BATCH_ITEMS_MAX || bytes + size > MULTI_BYTES_TARGET)) {
+    if (chunk.length > 0 && (chunk.length === BATCH_ITEMS_MAX || bytes + size > bytesMax)) {
       yield chunk;
       chunk = [];
       bytes = 0;

@@ -99,13 +99,23 @@ describe('a change that is repeated after a lost reply', () => {
   });
 });
 
-test('writeMulti() splits by the encoded size that the client reports', async () => {
-  const sizes: number[] = [];
-  const client = { partBytes: () => 275, multi: async (parts: unknown[]) => sizes.push(parts.length) };
-  const items = Array.from({ length: 500 }, (_, n) => layout.task(idOf(n)));
-  await writeMulti(client as unknown as Coordination, { items, toParts: (path) => [{ op: 'create', path }] });
-  expect(sizes).toEqual([238, 238, 24]);
-});
+test.each([
+  [false, [238, 238, 24]],
+  [true, [500]],
+])(
+  'writeMulti() splits by the encoded size that the client reports (guarded server: %s)',
+  async (isServerGuarded, expected) => {
+    const sizes: number[] = [];
+    const client = {
+      isServerGuarded,
+      partBytes: () => 275,
+      multi: async (parts: unknown[]) => sizes.push(parts.length),
+    };
+    const items = Array.from({ length: 500 }, (_, n) => layout.task(idOf(n)));
+    await writeMulti(client as unknown as Coordination, { items, toParts: (path) => [{ op: 'create', path }] });
+    expect(sizes).toEqual(expected);
+  },
+);
 
 test('redrive() reports task_unknown for a task that retention deletes between its reads', async () => {
   const { tree, create } = setUp();

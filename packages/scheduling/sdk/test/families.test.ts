@@ -451,7 +451,10 @@ describe('a change that another client overtakes', () => {
       return stage.client.multi(parts);
     };
     const client = new Proxy(stage.client, {
-      get: (target, name) => (name === 'multi' ? multi : Reflect.get(target, name).bind(target)),
+      get(target, name) {
+        const member = name === 'multi' ? multi : Reflect.get(target, name);
+        return typeof member === 'function' ? member.bind(target) : member;
+      },
     });
     return new TaskChangesStore(client, stage.layout);
   }

@@ -1,7 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
 import type { BlobProblem } from '@reeve/task-store';
-import { STRANDED_CODES } from '@reeve/tasks';
+import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import { type Command, Option } from 'commander';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';

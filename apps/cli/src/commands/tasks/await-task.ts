@@ -1,5 +1,4 @@
 import type { CallOptions, TaskHandle, TaskReport, TaskStatus } from '@reeve/sdk';
-import { findUnusableKey } from '@reeve/sdk/encryption';
 import { isOutputTruncated } from '@reeve/tasks/truncated-output';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -53,6 +52,7 @@ export async function awaitStatus(notes: Pick<Output, 'note'>, { task, wait }: A
   try {
     return await task.finished(wait);
   } catch (error) {
+    const { findUnusableKey } = await import('@reeve/sdk/encryption');
     const keyId = findUnusableKey(error);
     const status = keyId === undefined ? undefined : (await task.describe({ signal: wait.signal })).status;
     if (status === undefined) throw error;

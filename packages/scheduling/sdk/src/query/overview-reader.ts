@@ -1,13 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { getDueAt } from '@reeve/task-index';
-import {
-  countSlots,
-  describeMissingChange,
-  type Layout,
-  STRANDED_CODES,
-  type TaskId,
-  UNKNOWN_QUEUE,
-} from '@reeve/tasks';
+import { countSlots, describeMissingChange, type Layout, type TaskId, UNKNOWN_QUEUE } from '@reeve/tasks';
+import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';

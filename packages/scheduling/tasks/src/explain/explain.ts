@@ -114,14 +114,6 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   return (isInLine ? (describeKeyWait(task) ?? describeBlobWait(task, workers)) : undefined) ?? reason;
 }
 
-/** The reasons whose tasks are counted exactly, because they may be few and wait for ever. */
-export const STRANDED_CODES: ReadonlySet<string> = new Set<WaitingReason['code']>([
-  'release_not_served',
-  'change_not_deployed',
-  'encryption_key_missing',
-  'encryption_required',
-]);
-
 /** The reasons of tasks that are counted together. Each tenant may have a key, so they name none. */
 const KEY_WAITS = {
   missing: {

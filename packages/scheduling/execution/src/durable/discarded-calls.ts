@@ -59,17 +59,20 @@ export class DiscardedCalls {
   /** Resolves when a step or child with a new name may start, or `stop` is aborted. */
   async admit(name: string, stop: LazySignal): Promise<void> {
     if (this.#names.has(name)) return;
-    const { overOrHalted } = this.#replay;
+    if (!this.#replay.overOrHalted.aborted) await this.#hold(name);
+    // A cancellation has interrupted the other branches, and this call would start in spite of it.
+    if (this.isAhead && !stop.aborted) this.#fail(name);
+  }
+
+  async #hold(name: string): Promise<void> {
     const released = deferred<void>();
-    const unsubscribe = onAbort(overOrHalted.signal, released.resolve);
+    const unsubscribe = onAbort(this.#replay.overOrHalted.signal, released.resolve);
     void this.#reached.promise.then(released.resolve);
     this.#held += 1;
     if (!this.#isWatching) void this.#failIfStuck(name);
     await released.promise;
     this.#held -= 1;
     unsubscribe();
-    // A cancellation has interrupted the other branches, and this call would start in spite of it.
-    if (this.isAhead && !stop.aborted) this.#fail(name);
   }
 
   async #failIfStuck(name: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { type AsJson, type DurableHandlerContext, durableHandler } from '@reeve/sdk';
+import { type AsStored, type DurableHandlerContext, durableHandler } from '@reeve/sdk';
 import {
   generateText,
   type JSONValue,
@@ -389,7 +389,7 @@ test("a step and a handler can return the AI SDK's messages", async () => {
         (await streamText({ model: createModel(() => [...say('Hi'), finish()]), prompt: 'Hi' }).response).messages;
       const messages = (await step('ask', ask)) as ModelMessage[];
       const shown = (await step('show', (): UIMessage[] => [])) as UIMessage[];
-      const value: AsJson<JSONValue> = await step('value', (): JSONValue => [[1]]);
+      const value: AsStored<JSONValue> = await step('value', (): JSONValue => [[1]]);
       return { messages, shown, value };
     },
   });

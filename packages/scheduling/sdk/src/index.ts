@@ -49,7 +49,7 @@ export type {
 export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { EncryptionKey, EncryptionOptions } from './encryption/keyring.ts';
-export type { AsJson, AsStored, NotStorable } from './handlers/as-stored.ts';
+export type { AsStored, NotStorable } from './handlers/as-stored.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
 export type {

@@ -128,7 +128,7 @@ export class AssignmentIntake {
     );
   }
 
-  /** Goes on after a wait during which the assignment was in neither the pool nor a transfer. */
+  /** Continues after a wait during which neither the pool nor a transfer held the assignment. */
   #continue(active: ActiveAssignment, next: () => void): void {
     if (this.#held.all.get(active.taskId) !== active || active.phase !== 'open') return;
     if (this.#options.phase() !== 'accepting') this.#held.handBackOne(active);

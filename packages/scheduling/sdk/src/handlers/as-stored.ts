@@ -46,9 +46,6 @@ export type AsStored<Value> = unknown extends Value
               ? { [Key in keyof Value]: AsStored<AsData<Value[Key]>> }
               : NotStorable;
 
-/** @deprecated Use `AsStored`. */
-export type AsJson<Value> = AsStored<Value>;
-
 /** A field that takes data in any form, like the files in the AI SDK's messages, arrives in the forms that can be stored. */
 type AsData<Field> = unknown extends Field
   ? Field

@@ -35,6 +35,7 @@ const ALL_STORIES = {
   'unique-burst': 0,
   starvation: 0,
   'large-backlog': 0,
+  'queue-burst': 0,
   probe: 0,
   graph: 0,
   'workflow-waits': 0,

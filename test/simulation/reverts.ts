@@ -327,9 +327,15 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'oldest-tenant-first': {
     bug: 'a tenant with a backlog takes every slot',
-    patches: [{ find: 'if (a.standing === b.standing || ', replace: 'if (true || ' }],
+    patches: [{ find: 'if (standing === other.standing || ', replace: 'if (true || ' }],
     profile: 'tenants',
     rules: ['fair-share'],
+  },
+  'oldest-queue-first': {
+    bug: 'a burst in one queue takes every slot of its workers',
+    patches: [remove(' || compareUsage(a, b)')],
+    rules: ['held-up'],
+    plan: 'burst-in-another-queue.plan',
   },
   'usage-forgotten': {
     bug: 'a new primary ignores the stored usage of a rate limit',

@@ -12,7 +12,7 @@ export function* checkConnections(nodes: Iterable<Node>): Generator<Violation> {
   }
 }
 
-/** The payloads of other queues do not hold up a task. */
+/** The payloads and backlogs of other queues do not hold up a task. */
 export function* checkProbes(tasks: Ledger['tasks'], { calls, attempts }: History): Generator<Violation> {
   for (const task of tasks.values()) {
     const { startsWithinMs } = readPayload(task);

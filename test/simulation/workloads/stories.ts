@@ -76,6 +76,11 @@ export const STORIES = {
       ),
   ),
 
+  /** Tasks of another queue that become due at once. */
+  'queue-burst': story({ count: [400], ms: [100], delayMs: [500] }, (client, { count, ms, delayMs }) =>
+    client.submitAll(times(count, () => ({ payload: { ms }, queue: 'other', delayMs }))),
+  ),
+
   /** A small task that nothing may hold up. */
   probe: story({ withinMs: [2_000], debounced: FLAG }, (client, { withinMs, debounced }) =>
     client.submit({ startsWithinMs: withinMs }, debounced === 1 ? { debounce: { key: 'probe', wait: 1 } } : {}),

@@ -347,7 +347,10 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #onFinished(view: TaskView, before: Phase): void {
-    if (before === 'assigned') this.#workerLoads.get(view.workerId)?.countEnded();
+    if (before === 'assigned') {
+      this.#workerLoads.get(view.workerId)?.countEnded();
+      this.shares.countEnded(view.pending, this.#clock.now);
+    }
     this.finishedTasks.add(view, this.#clock.now);
     this.#waiting.forget(view);
   }

@@ -14,6 +14,7 @@ class Cluster {
   readonly tree = new FakeTree();
   /** The worker of each assigned task, oldest assignment first. */
   readonly running = new Map<TaskId, string>();
+  readonly started: TaskId[] = [];
   now = 0;
   #submitted = 0;
 
@@ -36,6 +37,7 @@ class Cluster {
       for (const taskId of taskIds) {
         this.tree.assign(taskId, workerId);
         this.running.set(taskId, workerId);
+        this.started.push(taskId);
       }
       return taskIds;
     });
@@ -56,6 +58,11 @@ class Cluster {
 
   keysOf(taskIds: Iterable<TaskId>): string {
     return [...taskIds].map((taskId) => this.tree.specs.get(taskId)?.fairnessKey ?? '-').join('');
+  }
+
+  /** Returns the first letter of each task's queue. */
+  queuesOf(taskIds: Iterable<TaskId>): string {
+    return [...taskIds].map((taskId) => this.tree.specs.get(taskId)?.queue[0]).join('');
   }
 
   failOver(): void {
@@ -205,6 +212,144 @@ describe('fair scheduling', () => {
   });
 });
 
+describe('the queues of a worker', () => {
+  const MAIL = { queue: 'mail' };
+  /** Returns the queues of the tasks that start in the next steps. */
+  const queueSteps = (cluster: Cluster, count: number) => {
+    const before = cluster.started.length;
+    steps(cluster, count);
+    return cluster.queuesOf(cluster.started.slice(before));
+  };
+  /** Runs a worker that starts its tasks in order, and finishes all but the long ones at once. */
+  const runShort = (cluster: Cluster, slots: number, isLong: (taskId: TaskId) => boolean) => {
+    for (let round = 0; round < 60; round += 1) {
+      cluster.now += 5;
+      for (const taskId of [...cluster.running.keys()].slice(0, slots)) if (!isLong(taskId)) cluster.finish(taskId);
+      cluster.assign();
+    }
+  };
+
+  test('give the next free slot to a new queue, and then share the slots evenly', () => {
+    const cluster = new Cluster(4);
+    cluster.submit(undefined, 100);
+    expect(cluster.queuesOf(cluster.assign())).toBe('dddd');
+    cluster.submit(undefined, 100, MAIL);
+    expect(queueSteps(cluster, 8)).toBe('mmddmmdd');
+  });
+
+  test('take turns on one slot', () => {
+    const cluster = new Cluster(1);
+    cluster.submit(undefined, 10);
+    cluster.submit(undefined, 10, MAIL);
+    expect(queueSteps(cluster, 6)).toBe('dmdmdm');
+  });
+
+  test('get no more slots for more handlers, and keep their own tasks in order', () => {
+    const cluster = new Cluster(6);
+    const mixed = Array.from({ length: 30 }, (_, at) => cluster.submit(undefined, 1, call(HANDLERS[at % 3] as string)));
+    cluster.submit(undefined, 30, MAIL);
+    expect(shareOf('m', queueSteps(cluster, 25))).toBe(0.5);
+    expect(cluster.started.filter((taskId) => cluster.queuesOf([taskId]) === 'd')).toEqual(mixed.flat().slice(0, 15));
+  });
+
+  test('yield to a higher priority', () => {
+    const cluster = new Cluster(3);
+    cluster.submit(undefined, 5, MAIL);
+    cluster.submit(undefined, 5, { priority: 1 });
+    expect(queueSteps(cluster, 4)).toBe('dddddm');
+  });
+
+  test('divide the share of a tenant, and do not enlarge it', () => {
+    const cluster = new Cluster(8);
+    cluster.submit('a', 20);
+    cluster.submit('a', 20, MAIL);
+    cluster.submit('b', 20);
+    const started = cluster.assign().map((taskId) => cluster.keysOf([taskId]) + cluster.queuesOf([taskId]));
+    expect(started.toSorted()).toEqual(['ad', 'ad', 'am', 'am', 'bd', 'bd', 'bd', 'bd']);
+  });
+
+  test('are counted again by a new primary', () => {
+    const cluster = new Cluster(4);
+    cluster.submit(undefined, 20);
+    cluster.assign();
+    cluster.submit(undefined, 20, MAIL);
+    cluster.failOver();
+    expect(queueSteps(cluster, 2)).toBe('mm');
+  });
+
+  test('do not starve a backlog with a series of new queues', () => {
+    const cluster = new Cluster(1);
+    const queues = Array.from({ length: 10 }, (_, at) => `q${at}`);
+    cluster.tree.worker('w', { slots: 1, handlers: HANDLERS, queues: ['default', ...queues] });
+    cluster.submit(undefined, 20);
+    cluster.assign();
+    for (const queue of queues) {
+      cluster.submit(undefined, 1, { queue });
+      cluster.step();
+    }
+    expect(shareOf('d', cluster.queuesOf(cluster.started.slice(1)))).toBeGreaterThanOrEqual(0.3);
+  });
+
+  test('start a task although later tasks of its queue fill other workers', () => {
+    const cluster = new Cluster(1);
+    cluster.tree.worker('other', { slots: 5, handlers: ['echo'] });
+    cluster.submit(undefined, 50, MAIL);
+    cluster.assign();
+    const [resize] = cluster.submit(undefined, 1, call('resize'));
+    cluster.submit(undefined, 50);
+    cluster.assign();
+    for (let turn = 0; turn < 2; turn += 1) {
+      for (const [taskId, workerId] of cluster.running) if (workerId === 'w') cluster.finish(taskId);
+      cluster.assign();
+    }
+    expect(cluster.started).toContain(resize);
+  });
+
+  test('get a concurrency key by age, whatever else they run', () => {
+    const cluster = new Cluster(10);
+    cluster.tree.state.limitKeys(new Map([['api', { atOnce: 1 }]]));
+    cluster.submit(undefined, 2, { ...MAIL, keys: ['api:x'] });
+    const [waiting] = cluster.submit(undefined, 1, { keys: ['api:x'] });
+    cluster.submit(undefined, 20, { ...MAIL, keys: ['api:x'] });
+    for (let at = 0; at < 5; at += 1) cluster.submit(undefined, 1, { keys: [`api:${at}`] });
+    const finishMail = () => {
+      cluster.finish([...cluster.running.keys()].find((taskId) => cluster.queuesOf([taskId]) === 'm') as TaskId);
+      return cluster.assign();
+    };
+    cluster.assign();
+    expect(cluster.queuesOf(finishMail())).toBe('m');
+    expect(finishMail()).toEqual([waiting]);
+  });
+
+  test('both prefetch if their tasks are short', () => {
+    const cluster = new Cluster(4);
+    cluster.submit(undefined, 400);
+    cluster.submit(undefined, 400, MAIL);
+    runShort(cluster, 4, () => false);
+    for (const queue of 'dm') expect(cluster.queuesOf(cluster.running.keys()).split(queue).length).toBeGreaterThan(8);
+  });
+
+  test('do not prefetch long tasks at the rate of short ones', () => {
+    const cluster = new Cluster(8);
+    const long = new Set(cluster.submit(undefined, 100));
+    cluster.submit(undefined, 400, MAIL);
+    runShort(cluster, 8, (taskId) => long.has(taskId));
+    const held = [...cluster.running.keys()];
+    expect(held.filter((taskId) => long.has(taskId))).toHaveLength(4);
+    expect(held.length).toBeGreaterThan(16);
+  });
+
+  test('do not prefetch a lower priority while a queue is at its share', () => {
+    const cluster = new Cluster(8);
+    cluster.submit(undefined, 400, MAIL);
+    runShort(cluster, 8, () => false);
+    const urgent = new Set(cluster.submit(undefined, 100, { priority: 1 }));
+    const before = cluster.started.length;
+    runShort(cluster, 8, (taskId) => urgent.has(taskId));
+    expect(cluster.queuesOf(cluster.started.slice(before))).toMatch(/^d{8,}$/);
+  });
+});
+
 test('surveyTenants() counts the waiting and running tasks of each tenant, once a task has a key', () => {
   const cluster = new Cluster(2);
   cluster.submit(undefined, 1);
@@ -241,8 +386,13 @@ function listAllowed(cluster: Cluster, waiting: ReadonlySet<TaskId>): readonly T
     taskIds.filter((taskId) => rank(taskId) === Math.min(...taskIds.map(rank)));
   const due = [...waiting].filter((taskId) => specOf(taskId).notBefore <= cluster.now);
   const urgent = least(due, (taskId) => -specOf(taskId).priority).toSorted();
-  const oldest = urgent.filter((taskId) => urgent.find((other) => keyOf(other) === keyOf(taskId)) === taskId);
-  return least(oldest, held);
+  const isAlike = (a: TaskId, b: TaskId) => keyOf(a) === keyOf(b) && specOf(a).queue === specOf(b).queue;
+  const heldInQueue = (taskId: TaskId) => [...cluster.running.keys()].filter((other) => isAlike(other, taskId)).length;
+  const wasPassed = (taskId: TaskId) => (cluster.started.findLast((other) => isAlike(other, taskId)) ?? '') > taskId;
+  const oldest = urgent.filter((taskId) => urgent.find((other) => isAlike(other, taskId)) === taskId);
+  const holdsMore = (taskId: TaskId) =>
+    oldest.some((other) => keyOf(other) === keyOf(taskId) && heldInQueue(other) < heldInQueue(taskId));
+  return least(oldest, held).filter((taskId) => wasPassed(taskId) || !holdsMore(taskId));
 }
 
 test('each assignment agrees with a reference model, through cancellations and failovers', async () => {

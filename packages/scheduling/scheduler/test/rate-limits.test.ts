@@ -128,6 +128,7 @@ describe('the rate limit of a key', () => {
   ])('lets cheap tasks pass an expensive one that is %s', (_, stop) => {
     const keys = ['llm:a'];
     const stage = new Stage([['key', 'llm', rateOf('10/d', 10)]]).add(2, { keys, cost: { llm: 8 }, queue: 'mail' });
+    stage.run(0);
     expect(stage.add(1, { keys }).run(2_500)).toEqual([0, undefined, undefined]);
     stop(stage);
     stage.run(3_500);

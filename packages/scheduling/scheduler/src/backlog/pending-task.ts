@@ -16,6 +16,7 @@ import {
   toTaskProgress,
 } from '@reeve/tasks';
 import type { Tenant } from '../fairness/pool.ts';
+import type { QueueUsage } from '../fairness/queue-usage.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 import { toCompactNumber } from './compact-number.ts';
 
@@ -42,6 +43,7 @@ export type Stage =
 interface Line {
   readonly gate: object;
   readonly key: string;
+  readonly spansQueues: boolean;
   isBehindReleased(task: PendingTask): boolean;
 }
 
@@ -130,6 +132,7 @@ class Details {
   wasRead = false;
   isRetryInherited = false;
   slotSince: number | undefined = undefined;
+  slotUsage: QueueUsage | undefined = undefined;
   wokenAt = 0;
   isParent = false;
 }
@@ -382,6 +385,15 @@ export class PendingTask {
 
   set slotSince(time: number | undefined) {
     PendingTask.#edit(this).slotSince = time;
+  }
+
+  /** The usage of the ready queue from which it took that slot. Its requirements can change before it is freed. */
+  get slotUsage(): QueueUsage | undefined {
+    return this.#details.slotUsage;
+  }
+
+  set slotUsage(usage: QueueUsage | undefined) {
+    PendingTask.#edit(this).slotUsage = usage;
   }
 
   /** Whether the spec of a child task was read. */

@@ -4,7 +4,7 @@ import type { TaskView } from '../cluster/task-view.ts';
 import { FairShares } from '../fairness/fair-shares.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
-import type { PendingTask, Stage, StoredSpec } from './pending-task.ts';
+import { goesFirst, type PendingTask, type Stage, type StoredSpec } from './pending-task.ts';
 import type { ReadyQueue } from './ready-queue.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
@@ -131,9 +131,13 @@ export class TaskBacklog {
 
   /** Moves the delayed tasks that are due to their ready queues. */
   wake(now: number): void {
-    for (let task = this.#delayed.takeDue(now); task !== undefined; task = this.#delayed.takeDue(now)) {
+    const due: PendingTask[] = [];
+    for (let task = this.#delayed.takeDue(now); task !== undefined; task = this.#delayed.takeDue(now)) due.push(task);
+    // The heap yields tasks with one due time in reverse, and a ready queue takes them in O(1) only in start order.
+    for (const task of due.sort((a, b) => (goesFirst(a, b) ? -1 : 1))) {
       const readyQueue = this.#readyQueues.ofTask(task);
-      if (readyQueue === undefined) continue;
+      // A task that was delayed twice until the same time has two entries.
+      if (readyQueue === undefined || task.stage !== 'delayed') continue;
       readyQueue.count('delayed', -1);
       readyQueue.add(task);
       this.#gates.serial.add(task);

@@ -202,6 +202,7 @@ export class TaskReads {
     const last = history?.at(-1);
     if (task.requirements === undefined || last === undefined || last.attempt <= task.attempts) return;
     this.#workerLoads.get(last.workerId)?.countEnded();
+    this.#backlog.shares.countEnded(task, this.#clock.now);
   }
 
   /** Has the spec of an assigned task read, because this primary has not seen it. */

@@ -1,21 +1,26 @@
-import { findWeight, type TaskSpec, type Weights } from '@reeve/tasks';
+import { findWeight, type TaskRequirements, type TaskSpec, type Weights } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { TaskView } from '../cluster/task-view.ts';
+import { RateMeter } from '../placement/rate-meter.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
 import { Account, namePools, Pool, Tenant } from './pool.ts';
+import { compareUsage, type QueueUsage, UNUSED } from './queue-usage.ts';
 
 /**
- * Tracks how many slots each fairness key holds, which orders the waiting tasks. Keys are compared within a pool, so
- * that tasks on unrelated workers do not count against them. Nothing is stored: a new primary counts the assigned tasks
- * as it reads them. Until a task has a fairness key, all tasks have the same standing.
+ * Tracks how many slots each fairness key holds in each queue, which orders the waiting tasks. Keys are compared within a
+ * pool, so that tasks on unrelated workers do not count against them. Nothing is stored: a new primary counts the assigned
+ * tasks as it reads them. Until a task has a fairness key, all tasks have the same standing.
  */
 export class FairShares {
   /** By queue, then by key. */
   readonly #tenants = new Map<string, Map<string | undefined, Tenant>>();
   /** The pool of each queue that has workers. Any other queue is a pool of its own. */
   #pools = new Map<string, Pool>();
-  /** Without fairness keys, all queues form this pool, and tasks are ordered by priority and age alone. */
+  /** Without fairness keys, all queues form this pool. */
   readonly #keyless = new Pool();
+  /** The usage of each ready queue. */
+  readonly #usages = new WeakMap<TaskRequirements, QueueUsage>();
+  #starts = 0;
   #weights: Weights = new Map();
   #hasSeenKeys = false;
   #workersVersion = -1;
@@ -70,8 +75,34 @@ export class FairShares {
   /** Records that a task was given to a worker. This may reorder its ready queue, so take the task out first. */
   serve(task: PendingTask): void {
     this.#count(task, 'taken');
-    const { account } = task.tenant as Tenant;
-    if (this.#hasSeenKeys) account.pool.serve(account);
+    const tenant = task.tenant as Tenant;
+    this.#starts += 1;
+    tenant.servedAs = this.#starts;
+    tenant.lastQueuedAt = task.queuedAt;
+    (task.slotUsage ?? this.#ensureUsage(task)).servedAs = this.#starts;
+    if (this.#hasSeenKeys) tenant.account.pool.serve(tenant.account);
+  }
+
+  /** Returns the usage that ranks the first task of a queue against other queues. */
+  readonly findUsage = (head: PendingTask): QueueUsage => {
+    // Queues get a key by age. Otherwise a queue with few running tasks would always take it from a busy one.
+    if (head.line?.spansQueues) return UNUSED;
+    const tenant = head.tenant as Tenant;
+    if (head.queuedAt >= tenant.lastQueuedAt) return tenant;
+    // Later tasks have passed it, because they need other workers or limits. They could use up the queue's share for ever.
+    const own = this.#ensureUsage(head);
+    return compareUsage(own, tenant) < 0 ? own : tenant;
+  };
+
+  /** Returns how many attempts of this task's tenant end per second. */
+  measureRate({ tenant }: PendingTask, now: number): number {
+    if (tenant === undefined) return 0;
+    tenant.ended ??= new RateMeter();
+    return tenant.ended.recentPerSecond(now);
+  }
+
+  countEnded(task: PendingTask | undefined, now: number): void {
+    task?.tenant?.ended?.add(now, 1);
   }
 
   /** Updates the counts after a task or its reservation changed. */
@@ -91,6 +122,9 @@ export class FairShares {
     task.slotSince = holdsSlot ? this.#now : undefined;
     if (since !== undefined && since > 0) this.#freed.push({ tenant, since });
     const change = holdsSlot ? 1 : -1;
+    const usage = task.slotUsage ?? this.#ensureUsage(task);
+    task.slotUsage = holdsSlot ? usage : undefined;
+    usage.assigned += change;
     tenant.assigned += change;
     if (this.#hasSeenKeys) tenant.account.pool.addAssigned(tenant.account, change);
   }
@@ -102,9 +136,20 @@ export class FairShares {
     this.#count(task, 'free');
   }
 
+  #ensureUsage(task: PendingTask): QueueUsage {
+    const requirements = task.requirements as TaskRequirements;
+    return this.#usages.getOrInsertComputed(requirements, () => ({ assigned: 0, servedAs: this.#firstTurn }));
+  }
+
+  /** A newcomer goes before the queue that was served last. If it went before all, newcomers could starve a backlog. */
+  get #firstTurn(): number {
+    return this.#starts - 1;
+  }
+
   #addTenant(queue: string, key: string | undefined): Tenant {
     const tenants = this.#tenants.get(queue) ?? new Map<string | undefined, Tenant>();
     const tenant = new Tenant(queue, key, this.#openAccount(this.#findPool(queue), key));
+    tenant.servedAs = this.#firstTurn;
     this.#tenants.set(queue, tenants.set(key, tenant));
     return tenant;
   }

@@ -1,8 +1,10 @@
+import type { RateMeter } from '../placement/rate-meter.ts';
 import type { WorkerClass } from '../placement/worker-class.ts';
+import type { QueueUsage } from './queue-usage.ts';
 import { type Standing, UNSERVED } from './standing.ts';
 
 /** The unfinished tasks of one queue that have the same fairness key, or none. */
-export class Tenant {
+export class Tenant implements QueueUsage {
   readonly queue: string;
   readonly key: string | undefined;
   /** Replaced when pools or weights change. */
@@ -13,6 +15,11 @@ export class Tenant {
   assigned = 0;
   /** Number of ready and parked tasks. */
   waiting = 0;
+  servedAs = 0;
+  /** The `queuedAt` of the task that started last. */
+  lastQueuedAt = 0;
+  /** Counts its ended attempts, from the first time that it competed with another queue for prefetching. */
+  ended: RateMeter | undefined = undefined;
 
   constructor(queue: string, key: string | undefined, account: Account) {
     this.queue = queue;

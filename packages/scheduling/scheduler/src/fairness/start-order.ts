@@ -1,4 +1,5 @@
 import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
+import { compareUsage, type QueueUsage } from './queue-usage.ts';
 import type { Standing } from './standing.ts';
 
 /** The first waiting task of a fairness key, and the standing of that key. */
@@ -7,16 +8,28 @@ export interface Contender {
   readonly standing: Standing;
 }
 
-/** The start order within a pool: priority, fewest assigned tasks per weight, whose turn it is, and age. */
+/** The first waiting task of a queue, and the usage that ranks it. */
+export interface QueueContender extends Contender, QueueUsage {}
+
+/** The start order within a queue, and for a key: priority, fewest assigned tasks per weight, whose turn it is, and age. */
 export function startsBefore(a: Contender, b: Contender): boolean {
-  if (a.standing === b.standing || a.head.priority !== b.head.priority) return goesFirst(a.head, b.head);
-  if (a.standing.round !== b.standing.round) return a.standing.round < b.standing.round;
-  if (a.standing.turn !== b.standing.turn) return a.standing.turn < b.standing.turn;
-  if (a.standing.servedAs !== b.standing.servedAs) return a.standing.servedAs < b.standing.servedAs;
-  return goesFirst(a.head, b.head);
+  const order = compareTenants(a, b);
+  return order === 0 ? goesFirst(a.head, b.head) : order < 0;
 }
 
-/** Whether `a` starts before `b` at the current standings. They may be in different pools. */
+/** The start order of a pool's queues. It adds their usage before the age, so a tenant gains nothing from more queues. */
+export function queueStartsBefore(a: QueueContender, b: QueueContender): boolean {
+  const order = compareTenants(a, b) || compareUsage(a, b);
+  return order === 0 ? goesFirst(a.head, b.head) : order < 0;
+}
+
+function compareTenants({ head, standing }: Contender, other: Contender): number {
+  if (standing === other.standing || head.priority !== other.head.priority) return other.head.priority - head.priority;
+  const { round, turn, servedAs } = other.standing;
+  return standing.round - round || standing.turn - turn || standing.servedAs - servedAs;
+}
+
+/** Whether `a` gets a key before `b` at the current standings. They may be in different pools. */
 export function precedes(a: PendingTask, b: PendingTask): boolean {
   const own = a.tenant?.account;
   const other = b.tenant?.account;

@@ -39,6 +39,9 @@ export class KeyLine {
   dueAt = Infinity;
   /** The reason why it was last found blocked. */
   code: Allowance['code'];
+  /** Whether tasks of several queues have waited here for a limit. A serial key has an order of its own. */
+  spansQueues = false;
+  #queue: string | undefined;
   readonly #sections = new Map<TaskRequirements, Section>();
   readonly #isRunnable: IsRunnable;
 
@@ -87,6 +90,8 @@ export class KeyLine {
   add(task: PendingTask, readyQueue: ReadyQueue): void {
     const section = this.#findSection(task) ?? new Section(this, readyQueue);
     this.#sections.set(readyQueue.requirements, section);
+    this.#queue ??= readyQueue.requirements.queue;
+    this.spansQueues ||= this.#queue !== readyQueue.requirements.queue && this.gate.findNext === undefined;
     task.stage = 'parked';
     task.line = this;
     section.add(task);

@@ -12,6 +12,7 @@ import { type Decision, toDecision, withQueueLimit } from './decision.ts';
 import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
 import { fitsPrefetch, type PrefetchLimits } from './prefetch.ts';
+import { QueueRivals } from './queue-rivals.ts';
 import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
 import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
@@ -56,7 +57,7 @@ export function plan(input: PlacementInput, { decisionsMax, prefetch }: PlanLimi
   gates.wake(now);
   input.steps.wake(now);
   gates.blocked.release();
-  const decisions = awake.size === 0 ? [] : new Placement(input, now).run(decisionsMax);
+  const decisions = awake.size === 0 ? [] : new Placement(input, prefetch, now).run(decisionsMax);
   return { decisions, room: decisions.length < decisionsMax && workers.hasRoom ? 'left' : 'none' };
 }
 
@@ -78,15 +79,23 @@ function pickUnstalled({ workers, requirements }: ReadyQueue): WorkerLoad | unde
 class Placement {
   readonly #input: PlacementInput;
   readonly #resources: ResourcePlan;
-  readonly #contenders = new Contenders<ReadyQueue>();
+  readonly #contenders: Contenders<ReadyQueue>;
+  readonly #rivals = new QueueRivals();
+  /** The ready queues that leave the room for prefetching to other queues of their priority. */
+  #yielding: { readonly priority: number; readonly readyQueues: ReadyQueue[] } | undefined;
+  readonly #horizonMs: number;
+  readonly #now: number;
   /** For each pool in the plan, the only account with ready tasks; undefined if several compete. */
   readonly #soleAccounts = new Map<Pool, Account | undefined>();
   readonly #leastLoaded = new Map<ReadyQueue, LeastLoaded>();
   readonly #decisions: Decision[] = [];
   #hasContest = false;
 
-  constructor(input: PlacementInput, now: number) {
+  constructor(input: PlacementInput, { horizonMs }: PrefetchLimits, now: number) {
     this.#input = input;
+    this.#horizonMs = horizonMs;
+    this.#now = now;
+    this.#contenders = new Contenders<ReadyQueue>([], input.shares.findUsage);
     this.#resources = new ResourcePlan(input.resources, now);
   }
 
@@ -123,6 +132,7 @@ class Placement {
     this.#soleAccounts.set(pool, isAlone ? soleAccount : undefined);
     this.#hasContest ||= !isAlone;
     if (isFirst) pool.resize();
+    this.#rivals.add(readyQueue);
     this.#contenders.add(readyQueue);
   }
 
@@ -130,6 +140,7 @@ class Placement {
   #visit(readyQueue: ReadyQueue, head: PendingTask): void {
     if (!this.#passesQueueLimits(readyQueue, head)) return;
     if (head instanceof PendingStep) return this.#visitStep(readyQueue, head);
+    if (this.#yielding !== undefined && head.priority < this.#yielding.priority) this.#endYielding();
     const { gates } = this.#input;
     const { needs } = readyQueue.requirements;
     const load = needs ? this.#resources.pick(readyQueue, needs) : this.#pickLeastLoaded(readyQueue, head);
@@ -137,7 +148,34 @@ class Placement {
     const block = load === undefined && needs === undefined ? undefined : gates.findKeyBlock(head);
     if (block !== undefined) gates.park(readyQueue, block);
     else if (load === undefined) this.#awaitWorker(readyQueue, head);
+    else if (this.#exceedsShare(readyQueue, head, load)) this.#yield(readyQueue, head);
     else if (!this.#input.holdBack(head)) this.#start(readyQueue, load);
+  }
+
+  /**
+   * While queues compete, each prefetches only its share of the slots and what it finishes itself within the horizon. A worker
+   * starts its tasks in order, so long tasks that were prefetched at the rate of short ones would take every slot.
+   */
+  #exceedsShare(readyQueue: ReadyQueue, head: PendingTask, load: WorkerLoad): boolean {
+    if (readyQueue.requirements.prefetch !== 'allowed' || load.room('never') > 0) return false;
+    const share = this.#rivals.findShare(readyQueue);
+    if (share === undefined) return false;
+    const { shares } = this.#input;
+    const ahead = Math.floor((shares.measureRate(head, this.#now) * this.#horizonMs) / 1000);
+    return shares.findUsage(head).assigned >= share + ahead;
+  }
+
+  #yield(readyQueue: ReadyQueue, { priority }: PendingTask): void {
+    this.#yielding ??= { priority, readyQueues: [] };
+    this.#yielding.readyQueues.push(readyQueue);
+    this.#input.workers.awaitRoom(readyQueue);
+    this.#contenders.remove(readyQueue);
+  }
+
+  /** Keeps tasks of a lower priority from being prefetched ahead of those that have yielded. */
+  #endYielding(): void {
+    for (const { groups } of this.#yielding?.readyQueues ?? []) for (const group of groups) group.stopPrefetch();
+    this.#yielding = undefined;
   }
 
   #visitStep(readyQueue: ReadyQueue, step: PendingStep): void {

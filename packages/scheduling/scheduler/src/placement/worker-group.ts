@@ -13,6 +13,8 @@ export interface ServedQueue {
 
 /** The part of a worker class that is reached through its groups. */
 export interface GroupOwner {
+  readonly queues: readonly string[];
+  readonly slots: number;
   readonly waiting: Map<ServedQueue, WorkerGroup>;
   wakeWaiting(): void;
 }

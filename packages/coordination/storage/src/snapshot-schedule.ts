@@ -1,8 +1,10 @@
 import type { Recovered } from './read-storage.ts';
 
 export interface SnapshotThresholds {
-  /** The entries between snapshots. A snapshot also waits until the log has grown by the size of the previous one. */
+  /** The entries between snapshots. Such a snapshot waits until the log has the size of the previous one. */
   readonly snapshotEntries: number;
+  /** The log bytes between snapshots. Such a snapshot waits until the log has half the size of the previous one. */
+  readonly snapshotLogBytes: number;
   /** Less obsolete data than this never causes a snapshot. */
   readonly obsoleteBytesMin: number;
 }
@@ -11,9 +13,13 @@ export interface SnapshotThresholds {
 const STOP_OBSOLETE_FRACTION = 1 / 8;
 
 /**
- * Decides when to take a snapshot. A start reads the last snapshot and the log after it; whatever exceeds the live data
- * is obsolete. A snapshot is due once it would discard as much as it writes, so its cost is proportional to the writes,
- * and a start reads at most about twice the live data, also after most of it was deleted.
+ * Decides when to take a snapshot. A start reads the last snapshot and the log after it. A snapshot is due in two cases,
+ * and in both its size is proportional to the writes or deletes since the previous one:
+ *
+ * - The log is long, also compared with the last snapshot. That bounds the replay, which is slower than loading a
+ *   snapshot. Snapshots then write at most twice as much as the log does, or three times while the data only grows.
+ * - It would discard as much as it writes. So a start reads at most about twice the live data, also after most of it
+ *   was deleted.
  *
  * `liveBytes` is the caller's estimate of the size of a snapshot.
  */
@@ -34,7 +40,8 @@ export class SnapshotSchedule {
   }
 
   isDue(liveBytes: number): boolean {
-    const { snapshotEntries, obsoleteBytesMin } = this.#thresholds;
+    const { snapshotEntries, snapshotLogBytes, obsoleteBytesMin } = this.#thresholds;
+    if (this.#logBytes >= Math.max(snapshotLogBytes, this.#snapshotBytes / 2)) return true;
     if (this.#entries >= snapshotEntries && this.#logBytes >= this.#snapshotBytes) return true;
     return this.#entries > 0 && this.#baseBytes + this.#logBytes - liveBytes >= Math.max(obsoleteBytesMin, liveBytes);
   }

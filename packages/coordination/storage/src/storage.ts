@@ -8,7 +8,7 @@ import type { Recovered, RecoverySink } from './read-storage.ts';
 import { recover } from './recover.ts';
 import { purge } from './retention.ts';
 import type { SnapshotPace, SnapshotSource } from './snapshot-chunks.ts';
-import { SnapshotSchedule } from './snapshot-schedule.ts';
+import { SnapshotSchedule, type SnapshotThresholds } from './snapshot-schedule.ts';
 import { writeSnapshot } from './snapshots.ts';
 import { StorageError } from './storage-error.ts';
 import type { StorageObserver } from './storage-observer.ts';
@@ -24,6 +24,8 @@ export interface StorageSettings {
   readonly segmentBytesMax: number;
   /** The entries between snapshots. A snapshot also waits until the log has grown by the size of the previous one. */
   readonly snapshotEntries: number;
+  /** The log bytes between snapshots, or half the size of the previous one if that is more. Default: 256 MiB. */
+  readonly snapshotLogBytes?: number;
   /** A snapshot is also due once the obsolete data exceeds both this and the live data. Default: 64 MiB. */
   readonly obsoleteBytesMin?: number;
   /** The number of snapshots to retain, along with the segments they need. */
@@ -36,6 +38,7 @@ export interface StorageSettings {
 export const STORAGE_DEFAULTS = {
   segmentBytesMax: 16 * 1024 * 1024,
   snapshotEntries: 100_000,
+  snapshotLogBytes: 256 * 1024 * 1024,
   obsoleteBytesMin: 64 * 1024 * 1024,
   snapshotsKept: 3,
   retry: { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.2 },
@@ -77,7 +80,7 @@ async function recoverFrom(settings: StorageSettings, sink: RecoverySink): Promi
 
 /** A write-ahead log with snapshots. Entries and snapshot slices are opaque to it. */
 export class Storage {
-  readonly #settings: StorageSettings & { readonly obsoleteBytesMin: number };
+  readonly #settings: StorageSettings & SnapshotThresholds;
   readonly #log: Log;
   readonly #schedule: SnapshotSchedule;
   #snapshotting: { readonly done: Promise<void>; readonly cancel: AbortController } | undefined;
@@ -86,7 +89,8 @@ export class Storage {
   readonly #closing = new AbortController();
 
   constructor(settings: StorageSettings, listener: LogListener, recovered: Recovered) {
-    this.#settings = { obsoleteBytesMin: STORAGE_DEFAULTS.obsoleteBytesMin, ...settings };
+    const { snapshotLogBytes, obsoleteBytesMin } = STORAGE_DEFAULTS;
+    this.#settings = { snapshotLogBytes, obsoleteBytesMin, ...settings };
     const { logDirectory: directory } = settings;
     this.#log = new Log({ ...settings, directory }, listener, recovered.lastZxid);
     this.#schedule = new SnapshotSchedule(this.#settings, recovered);

@@ -7,7 +7,7 @@ const never = new AbortController().signal;
 
 function scheduleAfter(snapshotBytes: number, logBytes: number): SnapshotSchedule {
   const recovered = { snapshotBytes, entries: logBytes === 0 ? 0 : 1, entryBytes: logBytes };
-  return new SnapshotSchedule({ snapshotEntries: 100, obsoleteBytesMin: 1_000 }, recovered);
+  return new SnapshotSchedule({ snapshotEntries: 100, snapshotLogBytes: 60_000, obsoleteBytesMin: 1_000 }, recovered);
 }
 
 describe('SnapshotSchedule', () => {
@@ -15,12 +15,33 @@ describe('SnapshotSchedule', () => {
     ['small data is overwritten up to the minimum', 10, 999, 10, false],
     ['small data is overwritten beyond the minimum', 10, 1_000, 10, true],
     ['the data only grows', 0, 50_000, 50_000, false],
+    ['the data grows by a long log of few entries', 0, 60_000, 60_000, true],
+    ['the log is long, but less than half of the snapshot', 200_000, 99_999, 299_999, false],
+    ['the log is long, and half of the snapshot', 200_000, 100_000, 300_000, true],
     ['less than all large data is overwritten', 50_000, 49_999, 50_000, false],
     ['all large data is overwritten', 50_000, 50_000, 50_000, true],
     ['half of the data is deleted', 50_000, 10, 25_000, true],
     ['nothing was written since the snapshot', 50_000, 0, 10, false],
   ])('isDue() when %s', (_, snapshotBytes, logBytes, liveBytes, isDue) => {
     expect(scheduleAfter(snapshotBytes, logBytes).isDue(liveBytes)).toBe(isDue);
+  });
+
+  test.each([
+    ['grows', 1],
+    ['is overwritten', 0],
+  ])('bounds the replay and the bytes written while the data %s', (_, growth) => {
+    const schedule = scheduleAfter(100_000, 0);
+    let [live, snapshot, log, written] = [100_000, 100_000, 0, 0];
+    for (let logged = 5_000; logged <= 10_000_000; logged += 5_000) {
+      schedule.appended(5_000);
+      [live, log] = [live + 5_000 * growth, log + 5_000];
+      expect(log).toBeLessThanOrEqual(Math.max(60_000, snapshot / 2) + 5_000);
+      if (!schedule.isDue(live)) continue;
+      schedule.begun(live);
+      schedule.written(live);
+      [snapshot, log, written] = [live, 0, written + live];
+      expect(written).toBeLessThanOrEqual(logged * (2 + growth));
+    }
   });
 
   test('isDue() is not misled by an estimate far below the real size', () => {

@@ -11,7 +11,7 @@ import type { StorageLocation } from './storage-location.ts';
 
 /** Receives the recovered data: at most one snapshot, then the entries after it. */
 export interface RecoverySink {
-  /** The newest valid snapshot. */
+  /** The newest valid snapshot. Each slice is valid until the next one is requested. */
   snapshot(zxid: number, slices: AsyncIterable<Buffer>): Promise<void>;
   /** Entries in zxid order. The sink may retain the payloads. */
   entries(entries: readonly Entry[]): void;

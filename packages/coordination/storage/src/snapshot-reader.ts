@@ -3,7 +3,7 @@ import type { Disk, DiskFile } from './disk.ts';
 import { headerBytes, readHeader, readTrailer, SLICE_HEAD_BYTES, TRAILER_BYTES, VERSION } from './snapshot-format.ts';
 import { StorageError } from './storage-error.ts';
 
-const WINDOW_BYTES = 1024 * 1024;
+const WINDOW_BYTES = 4 * 1024 * 1024;
 
 /** The metadata of a verified snapshot. */
 export interface SnapshotFacts {
@@ -36,7 +36,7 @@ export class SnapshotReader {
     }
   }
 
-  /** Yields the verified slices. */
+  /** Yields the verified slices. Each is valid until the next one is requested. */
   async *slices(): AsyncGenerator<Buffer> {
     yield* this.#parts();
   }
@@ -66,9 +66,10 @@ export class SnapshotReader {
   async #slice(reader: BufferedReader): Promise<Buffer> {
     const offset = reader.offset;
     const head = await reader.take(SLICE_HEAD_BYTES);
+    const checksum = head?.readUInt32BE(4);
     const slice = head === undefined ? undefined : await reader.take(head.readUInt32BE(0));
-    if (head === undefined || slice === undefined) return this.#damaged(`the slice at byte ${offset} is truncated`);
-    if (crc32(slice) !== head.readUInt32BE(4)) this.#damaged(`checksum mismatch in the slice at byte ${offset}`);
+    if (slice === undefined) return this.#damaged(`the slice at byte ${offset} is truncated`);
+    if (crc32(slice) !== checksum) this.#damaged(`checksum mismatch in the slice at byte ${offset}`);
     return slice;
   }
 
@@ -83,11 +84,13 @@ export class SnapshotReader {
   }
 }
 
-/** A buffered sequential file reader. */
+/** A buffered sequential file reader. It reuses one buffer, because a start reads gigabytes through it. */
 class BufferedReader {
   readonly #file: DiskFile;
   readonly #size: number;
-  #bytes: Buffer = Buffer.allocUnsafe(0);
+  #buffer = Buffer.allocUnsafe(0);
+  /** The part of the buffer that is loaded. */
+  #bytes: Buffer = this.#buffer;
   #loadedAt = 0;
   #start = 0;
 
@@ -106,7 +109,7 @@ class BufferedReader {
     return this.#size - this.#start;
   }
 
-  /** Returns the next `length` bytes, which the caller may retain, or `undefined` if the file ends first. */
+  /** Returns the next `length` bytes, which are valid until the next call, or `undefined` if the file ends first. */
   async take(length: number): Promise<Buffer | undefined> {
     if (length > this.left) return undefined;
     if (this.#start + length > this.#loadedAt + this.#bytes.length) await this.#load(length);
@@ -117,9 +120,10 @@ class BufferedReader {
   }
 
   async #load(lengthMin: number): Promise<void> {
-    const fresh = Buffer.allocUnsafe(Math.max(lengthMin, Math.min(WINDOW_BYTES, this.left)));
-    const count = await this.#file.read(fresh, this.#start);
-    this.#bytes = fresh.subarray(0, count);
+    const length = Math.max(lengthMin, Math.min(WINDOW_BYTES, this.left));
+    if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(length);
+    const count = await this.#file.read(this.#buffer.subarray(0, length), this.#start);
+    this.#bytes = this.#buffer.subarray(0, count);
     this.#loadedAt = this.#start;
   }
 }

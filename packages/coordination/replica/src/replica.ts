@@ -241,8 +241,9 @@ export class Replica {
   }
 
   /** The memory that the znodes take, and the value at which the smallest member starts to refuse writes. */
-  get memory(): Pick<ReplicaStatus, 'footprintBytes' | 'capacityBytes'> {
-    return { footprintBytes: this.#tree.footprint, capacityBytes: this.#pressure.capacityBytes };
+  get memory(): Pick<ReplicaStatus, 'memoryBytes' | 'capacityBytes'> & { readonly footprintBytes: number } {
+    const { memoryBytes, footprint: footprintBytes } = this.#tree;
+    return { memoryBytes, footprintBytes, capacityBytes: this.#pressure.capacityBytes };
   }
 
   /** Whether a connection's replies are held until it is stepped `resumed`. */

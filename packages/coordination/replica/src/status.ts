@@ -41,7 +41,7 @@ export interface ReplicaStatus {
   /** Bytes of paths and data. */
   readonly approximateDataBytes: number;
   /** The memory that the znodes take, and the value at which the smallest member starts to refuse writes. */
-  readonly footprintBytes: number;
+  readonly memoryBytes: number;
   readonly capacityBytes: number;
   /** Number of writes refused for lack of memory or disk space. */
   readonly refusals: number;
@@ -88,7 +88,7 @@ export function buildStatus(parts: StatusSources): ReplicaStatus {
     znodes: tree.size,
     ephemerals: tree.ephemerals,
     approximateDataBytes: tree.approximateDataBytes,
-    footprintBytes: tree.footprint,
+    memoryBytes: tree.memoryBytes,
     capacityBytes: parts.pressure.capacityBytes,
     refusals: parts.pressure.refusals,
     sessions: sessions.size,

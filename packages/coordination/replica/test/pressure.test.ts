@@ -34,7 +34,7 @@ function setUp() {
     ensemble.rest();
     return errors(ensemble.seen(client)).at(-1);
   };
-  const usage = () => ensemble.leader.replica.status().footprintBytes / CAPACITY;
+  const usage = () => ensemble.leader.replica.status().memoryBytes / CAPACITY;
   return { ensemble, small, client, measure, write, usage, errors };
 }
 

@@ -48,7 +48,7 @@ function capacity({ status, pressure }: CoordinatorFacts): MonitorValue[] {
   const { memory, disk, memoryLimit, diskFreeBytes } = pressure;
   return [
     gauge('reeve_coordinator_memory_limit_bytes', memoryLimit.bytes, 'Memory limit of this coordinator'),
-    gauge('reeve_coordinator_data_bytes', status.footprintBytes, 'Memory that the znodes take'),
+    gauge('reeve_coordinator_data_bytes', status.memoryBytes, 'Memory of the znodes that counts towards the capacity'),
     gauge(
       'reeve_coordinator_capacity_bytes',
       status.capacityBytes,

@@ -63,7 +63,7 @@ test('PressureMonitor reports the fuller disk and the heap, and logs each change
   const monitor = new PressureMonitor({
     config: { dataDirectory: 'data', logDirectory: 'log', memoryLimitBytes: 512 * MIB, diskReserveBytes: undefined },
     machine,
-    replica: { memory: { footprintBytes: 44 * MIB, capacityBytes: 176 * MIB } },
+    replica: { memory: { memoryBytes: 44 * MIB, footprintBytes: 60 * MIB, capacityBytes: 176 * MIB } },
     logger: { ...silent, info: log, warn: log, error: log },
     step: (event) => {
       last = event;

@@ -92,7 +92,7 @@ export class TreeDigest {
 
   /** Adds the name of a znode, and the first `dataBytes` of its data. */
   #mixBlock(hash: number, id: ZnodeId, dataBytes: number): number {
-    const { view, start, end } = this.#store.nameView(id);
+    const { view, start, end } = this.#store.contentView(id);
     return mixBytes(mix(hash, end - start), view, start, end + dataBytes);
   }
 

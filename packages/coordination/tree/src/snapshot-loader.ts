@@ -1,7 +1,7 @@
 import { Reader, type ValueOf } from '@reeve/wire';
 import { type AccessList, accessList } from './access-list.ts';
 import { endRecord, FORMAT, RECORDS, SnapshotError, sessionRecord, znodeRecord } from './snapshot-format.ts';
-import type { ZnodeId } from './store/znode-store.ts';
+import { ROOT, type ZnodeId } from './store/znode-store.ts';
 import type { Tree } from './tree.ts';
 
 /** Loads a snapshot into a tree, one slice at a time. */
@@ -13,9 +13,8 @@ export class SnapshotLoader {
   readonly #ids = new IdMap();
   /** Maps ids in this tree to their parents' ids in the snapshot. */
   readonly #parents = new IdMap();
-  readonly #loaded: ZnodeId[] = [];
-  /** The `czxid` of each znode in `#loaded`. */
-  readonly #czxids: number[] = [];
+  /** The number of znodes loaded. An empty tree numbers them from `ROOT` on. */
+  #count = 0;
   #zxid: number | undefined;
   #state: 'loading' | 'ended' = 'loading';
 
@@ -76,14 +75,13 @@ export class SnapshotLoader {
     const acl = this.#acls[stored.acl];
     if (acl === undefined) throw new SnapshotError(`znode ${name} refers to a missing ACL`);
     const isRoot = stored.parentId === 0;
-    if (isRoot !== (this.#loaded.length === 0)) throw new SnapshotError('the root must be the first znode');
+    if (isRoot !== (this.#count === 0)) throw new SnapshotError('the root must be the first znode');
     const { lifetime, owner, ttlMs, czxid, ctimeMs } = stored;
     const znode = this.#tree.load(name, { data, acl, lifetime, owner, ttlMs, czxid, ctimeMs });
     znode.copyStat(stored);
     this.#ids.set(stored.id, znode.id);
     this.#parents.set(znode.id, stored.parentId);
-    this.#loaded.push(znode.id);
-    this.#czxids.push(czxid);
+    this.#count += 1;
   }
 
   /**
@@ -93,9 +91,9 @@ export class SnapshotLoader {
   #link(): void {
     const orphans: ZnodeId[] = [];
     // A snapshot is in the order of ids, which are reused, but children are listed in the order of their creation.
-    for (const at of orderByZxid(this.#czxids)) {
+    for (const at of orderByZxid(this.#tree.beginLinking())) {
       if (at === 0) continue;
-      const id = this.#loaded[at] as ZnodeId;
+      const id = ROOT + at;
       const parent = this.#ids.get(this.#parents.get(id));
       if (parent === 0) orphans.push(id);
       else this.#tree.link(id, parent);
@@ -107,7 +105,7 @@ export class SnapshotLoader {
     const isComplete =
       counts.sessions === this.#tree.sessions.size &&
       counts.acls === this.#acls.length &&
-      counts.znodes === this.#loaded.length;
+      counts.znodes === this.#count;
     if (!isComplete) throw new SnapshotError('the record counts do not match the end record');
     this.#state = 'ended';
   }
@@ -117,11 +115,15 @@ const DIGIT_BITS = 12;
 const DIGITS = 2 ** DIGIT_BITS;
 
 /** Returns the positions of the zxids in ascending order. A radix sort, because a tree has millions of znodes. */
-function orderByZxid(zxids: readonly number[]): Uint32Array {
-  let order = new Uint32Array(zxids.length).map((_, at) => at);
+function orderByZxid(zxids: Float64Array): Uint32Array {
+  let order = new Uint32Array(zxids.length);
+  let highest = 0;
+  for (let at = 0; at < zxids.length; at += 1) {
+    order[at] = at;
+    highest = Math.max(highest, zxids[at] as number);
+  }
   let next = new Uint32Array(zxids.length);
   const digits = new Uint16Array(zxids.length);
-  const highest = zxids.reduce((most, zxid) => Math.max(most, zxid), 0);
   for (let unit = 1; unit <= highest; unit *= DIGITS) {
     const starts = new Uint32Array(DIGITS + 1);
     for (let at = 0; at < zxids.length; at += 1) {

@@ -5,7 +5,7 @@ import { Quotas } from './quotas.ts';
 import { addChild, buildPath, findChild, findParent, lastSlash, SLASH } from './store/paths.ts';
 import { RecentParents } from './store/recent-parents.ts';
 import { RecentPaths } from './store/recent-paths.ts';
-import { ROOT, type ZnodeId, ZnodeStore } from './store/znode-store.ts';
+import { BASE, ROOT, type ZnodeId, ZnodeStore } from './store/znode-store.ts';
 import { type NewZnode, Znode } from './znode.ts';
 
 /** The znodes that every tree has and that cannot be deleted. */
@@ -75,9 +75,19 @@ export class Tree {
     return this.#dataBytes;
   }
 
-  /** The memory that the znodes take, in bytes. */
+  /** The size of the znodes without packing, in bytes. It is the same on every member. */
   get footprint(): number {
     return this.#isWhole ? this.#store.footprint(ROOT) : 0;
+  }
+
+  /**
+   * The memory that counts towards the capacity, which is half of the limit. Another member, or this one after a restart,
+   * may pack the values less well. So packing saves at most half here, and the tree fits even if nothing is packed.
+   */
+  get memoryBytes(): number {
+    if (!this.#isWhole) return 0;
+    const { bytes, unpackedBytes } = this.#store.memory;
+    return Math.max(bytes, Math.ceil(unpackedBytes / 2));
   }
 
   /**
@@ -86,7 +96,7 @@ export class Tree {
    */
   compact(capacityBytes: number): void {
     const { heap } = this.#store;
-    const isLarge = Math.max(heap.pagedBytes, this.footprint) > capacityBytes / 2;
+    const isLarge = Math.max(heap.pagedBytes, this.memoryBytes) > capacityBytes / 2;
     if (!heap.isEvacuating && isLarge && heap.unusedBytes > capacityBytes / 8) heap.beginEvacuation();
     this.#store.evacuate();
   }
@@ -199,6 +209,15 @@ export class Tree {
     return new Znode(this.#store, id);
   }
 
+  /** Call it between the last `load` and the first `link`. Returns the `czxid` of each znode, in the order of loading. */
+  beginLinking(): Float64Array {
+    const { base } = this.#store;
+    this.#store.expectOrphans();
+    const czxids = new Float64Array(base.size);
+    for (let at = 0; at < czxids.length; at += 1) czxids[at] = base.double(ROOT + at, BASE.czxid);
+    return czxids;
+  }
+
   /** Links a loaded znode to its parent. */
   link(id: ZnodeId, parent: ZnodeId): void {
     this.#store.adopt(id, parent);
@@ -220,9 +239,21 @@ export class Tree {
     this.#foundPath = undefined;
     this.#recent.clear();
     this.#parents.clear();
-    this.#dataBytes = 0;
-    for (const znode of this.znodes()) this.#dataBytes += this.#store.pathLength(znode.id) + znode.dataLength;
+    this.#dataBytes = this.#measureData();
     this.quotas.reload();
+  }
+
+  /** Adds up all paths and data. Each parent's path is measured once. */
+  #measureData(): number {
+    const store = this.#store;
+    let bytes = 1;
+    for (let id = ROOT; id < store.base.end; id += 1) {
+      if (!store.isLive(id)) continue;
+      bytes += store.nameLength(id) + Math.max(0, store.dataLength(id));
+      const childCount = store.childCount(id);
+      if (childCount > 0) bytes += childCount * (id === ROOT ? 1 : store.pathLength(id) + 1);
+    }
+    return bytes;
   }
 
   #find(path: string): ZnodeId {

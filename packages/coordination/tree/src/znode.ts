@@ -99,7 +99,7 @@ export class Znode implements ZnodeView {
   }
 
   get childCount(): number {
-    return this.#getWord(EXTENSION.childCount);
+    return this.#store.childCount(this.id);
   }
 
   /** Child creates plus child deletes. Every child ever created that no longer exists was deleted. */
@@ -136,7 +136,7 @@ export class Znode implements ZnodeView {
     return Math.max(0, this.#store.dataLength(this.id));
   }
 
-  /** The memory that this znode and its descendants take, in bytes. */
+  /** The size of this znode and its descendants without packing, in bytes. */
   get footprint(): number {
     return this.#store.footprint(this.id);
   }

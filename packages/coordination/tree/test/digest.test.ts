@@ -1,11 +1,11 @@
 import { describe, expect, jest, test } from '@jest/globals';
-import { SnapshotLoader, Tree, takeSnapshot, type Znode } from '@reeve/tree';
+import type { Tree, Znode } from '@reeve/tree';
 import { type SessionId, Span } from '@reeve/wire';
 import * as fc from 'fast-check';
 import { readOnlyList } from '../src/access-list.ts';
 import { ZnodeStore } from '../src/store/znode-store.ts';
 import { anyWrite, type Step, step } from './arbitrary.ts';
-import { create, remove, Workbench } from './requests.ts';
+import { copyOf, create, remove, Workbench } from './requests.ts';
 
 const steps = fc.array(step(anyWrite), { maxLength: 40 });
 
@@ -19,15 +19,6 @@ function digestOf(tree: Tree): string | undefined {
   return tree.beginDigest().advance(Number.POSITIVE_INFINITY);
 }
 
-/** The copy numbers its znodes differently, as a member does after it has loaded a snapshot. */
-function copyOf(tree: Tree): Tree {
-  const copy = new Tree();
-  const loader = new SnapshotLoader(copy);
-  for (const slice of takeSnapshot(tree).slices) loader.take(slice);
-  loader.finish();
-  return copy;
-}
-
 function withData(data: Buffer): Tree {
   const bench = new Workbench();
   bench.do(create('/a'));
@@ -37,10 +28,10 @@ function withData(data: Buffer): Tree {
 
 /** Flips a bit of the data of /a/b without a write. */
 function damageMemory(tree: Tree): void {
-  const nameView = jest.spyOn(ZnodeStore.prototype, 'nameView');
+  const contentView = jest.spyOn(ZnodeStore.prototype, 'contentView');
   digestOf(tree);
-  const { view, end } = (nameView.mock.contexts[0] as ZnodeStore).nameView((tree.get('/a/b') as Znode).id);
-  nameView.mockRestore();
+  const { view, end } = (contentView.mock.contexts[0] as ZnodeStore).contentView((tree.get('/a/b') as Znode).id);
+  contentView.mockRestore();
   view.setUint8(end, view.getUint8(end) ^ 1);
 }
 

@@ -8,8 +8,10 @@ import {
   prepare,
   prepareClose,
   replayObserver,
+  SnapshotLoader,
   Tree,
   type Txn,
+  takeSnapshot,
   type Znode,
 } from '@reeve/tree';
 import {
@@ -145,4 +147,13 @@ export function outcome(txn: Txn): string {
 
 export function sessionNumber(n: number): SessionId {
   return n.toString(16).padStart(NO_SESSION.length, '0') as SessionId;
+}
+
+/** The copy numbers its znodes differently, as a member does after it has loaded a snapshot. */
+export function copyOf(tree: Tree): Tree {
+  const copy = new Tree();
+  const loader = new SnapshotLoader(copy);
+  for (const slice of takeSnapshot(tree).slices) loader.take(slice);
+  loader.finish();
+  return copy;
 }

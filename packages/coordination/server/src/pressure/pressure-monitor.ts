@@ -70,13 +70,13 @@ export class PressureMonitor {
   }
 
   #reportMemory(): ResourceReport {
-    const { footprintBytes, capacityBytes } = this.#options.replica.memory;
+    const { memoryBytes, capacityBytes } = this.#options.replica.memory;
     const { usedBytes, limitBytes } = this.#options.machine.heap();
-    const [ofZnodes, ofHeap] = [footprintBytes / capacityBytes, toHeapUsage(usedBytes, limitBytes)];
+    const [ofZnodes, ofHeap] = [memoryBytes / capacityBytes, toHeapUsage(usedBytes, limitBytes)];
     const usage = Math.max(ofZnodes, ofHeap);
     const detail =
       ofZnodes >= ofHeap
-        ? `${formatMebibytes(footprintBytes)} of data, with a capacity of ${formatMebibytes(capacityBytes)}`
+        ? `${formatMebibytes(memoryBytes)} of data, with a capacity of ${formatMebibytes(capacityBytes)}`
         : `${formatMebibytes(usedBytes)} of V8 heap, with a limit of ${formatMebibytes(limitBytes)}`;
     return { resource: 'memory', level: toLevel(usage, this.#levels.memory), usage, detail };
   }

@@ -7,7 +7,7 @@ import type { ClassifyWrite, GrowingWrite } from './write-class.ts';
 
 /** What a member has measured about its own machine. */
 export interface Resources {
-  /** The footprint at which the member starts to refuse writes. */
+  /** The `memoryBytes` of the tree at which the member starts to refuse writes. */
   readonly capacityBytes: number;
   /** The usage of its scarcest other resource, such as the disk. At 1, it starts to refuse writes. */
   readonly usage: number;
@@ -103,7 +103,7 @@ export class Pressure {
 
   /** Whether any write can be refused. */
   get isHigh(): boolean {
-    return this.#usage >= 1 || this.#tree.footprint + this.#outstandingBytes >= this.#capacityBytes;
+    return this.#usage >= 1 || this.#tree.memoryBytes + this.#outstandingBytes >= this.#capacityBytes;
   }
 
   /** Returns the error to refuse a write with, if any. */
@@ -112,9 +112,9 @@ export class Pressure {
     if (write.kind === 'set_data' && (write.data?.length ?? 0) <= (tree.get(write.path)?.dataLength ?? 0)) return;
     const found = this.#classify?.(write, (path) => tree.get(path)?.footprint);
     if (found === undefined) return undefined;
-    const bytes = tree.footprint + this.#outstandingBytes;
-    const usage = Math.max(this.#usage, bytes / this.#capacityBytes);
-    const share = (found.ownerBytes + this.#outstandingBytes) / bytes;
+    const outstanding = this.#outstandingBytes;
+    const usage = Math.max(this.#usage, (tree.memoryBytes + outstanding) / this.#capacityBytes);
+    const share = (found.ownerBytes + outstanding) / (tree.footprint + outstanding);
     const { ceiling, error } = RULES[found.priority];
     if (usage * share < ROOM_FACTOR * (ceiling - usage)) return undefined;
     this.refusals += 1;

@@ -38,10 +38,15 @@ export class NameIndex {
     return this.#head(this.#bucket(hash));
   }
 
+  /** Grows the index for this many entries. That is cheap while it is empty. */
+  reserve(entries: number): void {
+    while (entries > (1 << this.#level) + this.#split) this.#splitOne();
+  }
+
   add(id: RecordId): void {
     this.#push(this.#bucket(this.#chains.hash(id)), id);
     this.#entries += 1;
-    if (this.#entries > (1 << this.#level) + this.#split) this.#splitOne();
+    this.reserve(this.#entries);
   }
 
   remove(id: RecordId): void {

@@ -17,6 +17,7 @@ export class Records {
   readonly #doubles: Float64Array[] = [];
   #free: RecordId = 0;
   #next: RecordId = 1;
+  #size = 0;
 
   /** @param words an even number */
   constructor(words: number) {
@@ -28,8 +29,19 @@ export class Records {
     return this.#next;
   }
 
+  /** The number of records in use. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The memory of the records in use. */
+  get bytes(): number {
+    return this.#size * this.#words * Int32Array.BYTES_PER_ELEMENT;
+  }
+
   /** Allocates a zeroed record. */
   allocate(): RecordId {
+    this.#size += 1;
     const free = this.#free;
     if (free === 0) return this.#fresh();
     this.#free = this.int(free, 0);
@@ -40,6 +52,7 @@ export class Records {
   }
 
   release(id: RecordId): void {
+    this.#size -= 1;
     this.setInt(id, 0, this.#free);
     this.#free = id;
   }

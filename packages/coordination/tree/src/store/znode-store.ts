@@ -1,10 +1,12 @@
 import type { Octets, SessionId, Span, Writer } from '@reeve/wire';
 import type { AccessList } from '../access-list.ts';
 import { beginName, lifetimeAt, nameLengthAt, nameSize, nameStartAt } from './block-name.ts';
+import { type ByteRange, copyBytes } from './dictionary.ts';
 import { mixBytes } from './hashing.ts';
 import { ListTable } from './list-table.ts';
 import { NameIndex } from './name-index.ts';
 import { blockBytes, OctetHeap } from './octet-heap.ts';
+import { PACKED_BYTES, Packer } from './packer.ts';
 import { type RecordId, Records } from './records.ts';
 
 /** A znode's id, valid until it is deleted. */
@@ -25,7 +27,7 @@ export const BASE = {
   /** The previous sibling. The first child points to the last, so both ends of the list are reachable. */
   previous: 8,
   address: 9,
-  /** -1 means null. */
+  /** -1 means null. Below that, the data is packed: see `toPackedLengths`. */
   dataLength: 10,
   /** The ACL number or, if negative, the id of the extension record, which then holds the ACL number. */
   listOrExtension: 11,
@@ -51,6 +53,13 @@ export const EXTENSION = {
 /** A znode's records and index entry, averaged over znodes with and without an extension. */
 export const ZNODE_OVERHEAD_BYTES = 96;
 const LINE_FEED = 0x0a;
+/** The data of a znode with a longer name is not packed. */
+const PACKED_NAME_BYTES_MAX = 256;
+
+/** Combines the length of packed data with the bytes that it takes, for the word `BASE.dataLength`. */
+function toPackedLengths(length: number, storedLength: number): number {
+  return -((length << 16) | storedLength);
+}
 
 /** The work of one `evacuate` call: a few milliseconds. */
 const EVACUATION_STEP = { znodes: 200_000, bytes: 16 * 1024 * 1024 } as const;
@@ -84,6 +93,8 @@ export interface ZnodeInit {
 /**
  * Stores znode records, names and data off-heap, with about 60 bytes of overhead per znode. Names are UTF-8 octets, one
  * per character; convert text with `toOctets`.
+ *
+ * Small values may be stored packed. That differs between members, so only `memory` may depend on it.
  */
 export class ZnodeStore {
   readonly base = new Records(BASE.words);
@@ -95,6 +106,12 @@ export class ZnodeStore {
   /** The TTL of each TTL znode, in milliseconds. */
   readonly ttls = new Map<ZnodeId, number>();
   readonly #index: NameIndex;
+  readonly #packer = new Packer();
+  /** The name and data of one packed znode. The name ends, and the data starts, at `PACKED_NAME_BYTES_MAX`. */
+  readonly #plain = Buffer.alloc(PACKED_NAME_BYTES_MAX + PACKED_BYTES.max);
+  readonly #plainView = new DataView(this.#plain.buffer, this.#plain.byteOffset, this.#plain.length);
+  /** How much larger the blocks would be without packing. */
+  #savedBytes = 0;
   /** The last znode that `evacuate` has visited. */
   #evacuated: ZnodeId = 0;
   #checksum = 0;
@@ -111,6 +128,13 @@ export class ZnodeStore {
   /** Number of znodes, excluding the root. */
   get size(): number {
     return this.#index.size;
+  }
+
+  /** The memory that the znodes take on this member, and what they would take without packing. */
+  get memory(): { readonly bytes: number; readonly unpackedBytes: number } {
+    const blocks = this.footprint(ROOT) - this.base.size * ZNODE_OVERHEAD_BYTES;
+    const unpackedBytes = blocks + this.base.bytes + this.extensions.bytes + this.size * Int32Array.BYTES_PER_ELEMENT;
+    return { bytes: unpackedBytes - this.#savedBytes + this.#packer.bytes, unpackedBytes };
   }
 
   /** The sum of a hash of each znode's name and data, as they were written. It does not follow damage to the memory. */
@@ -141,7 +165,8 @@ export class ZnodeStore {
 
   /** Returns the data length in bytes, or -1 for null. */
   dataLength(id: ZnodeId): number {
-    return this.base.int(id, BASE.dataLength);
+    const word = this.base.int(id, BASE.dataLength);
+    return word < -1 ? -word >>> 16 : word;
   }
 
   /** Returns the path length in bytes. */
@@ -152,11 +177,11 @@ export class ZnodeStore {
     return length;
   }
 
-  /** Returns the memory that a znode and its descendants take. It is the same on every member. */
+  /** Estimates the memory that a znode and its descendants take without packing. It is the same on every member. */
   footprint(id: ZnodeId): number {
     const own = this.extension(id);
     const below = own === 0 ? 0 : this.extensions.double(own, EXTENSION.descendantBytes);
-    return ZNODE_OVERHEAD_BYTES + blockBytes(this.#blockLength(id)) + below;
+    return ZNODE_OVERHEAD_BYTES + blockBytes(this.#plainLength(id)) + below;
   }
 
   /** Moves some of the blocks that are on pages under evacuation. */
@@ -203,6 +228,11 @@ export class ZnodeStore {
     return word < 0 ? this.extensions.int(-word, EXTENSION.list) : word;
   }
 
+  childCount(id: ZnodeId): number {
+    const own = this.extension(id);
+    return own === 0 ? 0 : this.extensions.int(own, EXTENSION.childCount);
+  }
+
   /** Yields a znode's children in creation order. */
   *children(id: ZnodeId): Generator<ZnodeId> {
     const own = this.extension(id);
@@ -224,9 +254,14 @@ export class ZnodeStore {
   /** Adds a child, which must not exist. */
   add(parent: ZnodeId, name: NameRange, initial: ZnodeInit): ZnodeId {
     const id = this.base.allocate();
-    this.#write(id, name, initial);
+    this.#write(id, name, initial, this.accessList(parent));
     this.#link(id, parent, name.hash);
     return id;
+  }
+
+  /** Prepares the index for the orphans, which is faster than letting it grow with each `adopt`. */
+  expectOrphans(): void {
+    this.#index.reserve(this.base.size);
   }
 
   /** Links an orphan to its parent. */
@@ -258,14 +293,14 @@ export class ZnodeStore {
   /** Adds the root, or a znode whose parent `adopt` sets later. */
   addOrphan(name: Octets, initial: ZnodeInit): ZnodeId {
     const id = this.base.allocate();
-    this.#write(id, { octets: name, start: 0, end: name.length, hash: 0 }, initial);
+    this.#write(id, { octets: name, start: 0, end: name.length, hash: 0 }, initial, initial.acl);
     return id;
   }
 
   /** Removes a childless znode. */
   remove(id: ZnodeId): void {
     if (this.parent(id) !== 0) this.#unlink(id);
-    this.#addToChecksum(id, -1);
+    this.#releaseData(id);
     const { base } = this;
     const address = base.int(id, BASE.address);
     this.heap.release(address, this.#blockLength(id));
@@ -292,19 +327,18 @@ export class ZnodeStore {
   }
 
   replaceData(id: ZnodeId, data: Span | null): void {
-    const { base, heap } = this;
-    this.#addToChecksum(id, -1);
-    const name = nameSize(this.nameLength(id));
-    const before = name + Math.max(0, this.dataLength(id));
-    const after = name + (data === null ? 0 : data.length);
-    if (!heap.sameClass(before, after)) {
-      this.#reallocate(id, { length: after, kept: name });
-      this.#growAncestors(id, blockBytes(after) - blockBytes(before));
+    this.#releaseData(id);
+    const before = blockBytes(this.#plainLength(id));
+    const nameLength = this.nameLength(id);
+    const parent = this.parent(id);
+    const packed = this.#pack(data, nameLength, this.accessList(id), this.accessList(parent === 0 ? id : parent));
+    const length = nameSize(nameLength) + (packed?.end ?? data?.length ?? 0);
+    if (!this.heap.sameClass(this.#blockLength(id), length)) {
+      this.#reallocate(id, { length, kept: nameSize(nameLength) });
     }
-    const address = base.int(id, BASE.address);
-    base.setInt(id, BASE.dataLength, data === null ? -1 : data.length);
-    if (data !== null) data.copyTo(heap.bytes(address), heap.offset(address) + name);
-    this.#addToChecksum(id, 1);
+    this.#putData(id, data, packed);
+    const after = blockBytes(this.#plainLength(id));
+    if (after !== before) this.#growAncestors(id, after - before);
   }
 
   name(id: ZnodeId): Octets {
@@ -313,10 +347,7 @@ export class ZnodeStore {
   }
 
   data(id: ZnodeId): Octets | null {
-    const length = this.dataLength(id);
-    if (length < 0) return null;
-    const { bytes, end } = this.#nameRange(id);
-    return bytes.latin1Slice(end, end + length);
+    return this.dataLength(id) < 0 ? null : this.#viewData(id).latin1Slice();
   }
 
   /** Writes the data of a znode as a jute `buffer`. */
@@ -324,32 +355,36 @@ export class ZnodeStore {
     const length = this.dataLength(id);
     writer.int(length);
     if (length <= 0) return;
-    const address = this.base.int(id, BASE.address);
-    const { end } = this.#nameRange(id);
-    writer.copyWords(this.heap.view(address), end, end + length);
+    const { view, start } = this.#isPacked(id) ? this.#unpack(id) : this.#storedData(id);
+    writer.copyWords(view, start, start + length);
   }
 
   /** Like `writeData`, up to the first line feed. */
   writeFirstLine(id: ZnodeId, writer: Writer): void {
-    const { bytes, end } = this.#nameRange(id);
-    const length = bytes.subarray(end, end + Math.max(0, this.dataLength(id))).indexOf(LINE_FEED);
-    if (length < 0) return this.writeData(id, writer);
-    writer.int(length);
-    writer.copy(bytes, end, end + length);
+    if (this.dataLength(id) <= 0) return this.writeData(id, writer);
+    const data = this.#viewData(id);
+    const length = data.indexOf(LINE_FEED);
+    writer.buffer(length < 0 ? data : data.subarray(0, length));
   }
 
   /** Writes the name of a znode as a jute `ustring`. */
   writeName(id: ZnodeId, writer: Writer): void {
-    const address = this.base.int(id, BASE.address);
-    const { start, end } = this.#nameRange(id);
+    const { view, start, end } = this.nameView(id);
     writer.int(end - start);
-    writer.copyWords(this.heap.view(address), start, end);
+    writer.copyWords(view, start, end);
   }
 
-  /** Returns where the name of a znode is stored. Its data follows. */
-  nameView(id: ZnodeId): { readonly view: DataView; readonly start: number; readonly end: number } {
+  /** Returns where the name of a znode is stored. */
+  nameView(id: ZnodeId): ByteRange {
     const { start, end } = this.#nameRange(id);
     return { view: this.heap.view(this.base.int(id, BASE.address)), start, end };
+  }
+
+  /** Like `nameView`, but the data follows the name. The bytes are valid until the next call to the store. */
+  contentView(id: ZnodeId): ByteRange {
+    if (!this.#isPacked(id)) return this.nameView(id);
+    this.#unpack(id);
+    return this.#putPlainName(id);
   }
 
   /** Copies the name of a znode into `bytes` at offset `at`. */
@@ -358,8 +393,87 @@ export class ZnodeStore {
     name.bytes.copy(bytes, at, name.start, name.end);
   }
 
+  #isPacked(id: ZnodeId): boolean {
+    return this.base.int(id, BASE.dataLength) < -1;
+  }
+
+  /** Returns the bytes that the data takes in its block. */
+  #storedLength(id: ZnodeId): number {
+    const word = this.base.int(id, BASE.dataLength);
+    return word < -1 ? -word & 0xffff : Math.max(0, word);
+  }
+
   #blockLength(id: ZnodeId): number {
+    return nameSize(this.nameLength(id)) + this.#storedLength(id);
+  }
+
+  /** Like `#blockLength`, as if the data was not packed. */
+  #plainLength(id: ZnodeId): number {
     return nameSize(this.nameLength(id)) + Math.max(0, this.dataLength(id));
+  }
+
+  #storedData(id: ZnodeId): ByteRange {
+    const { view, end } = this.nameView(id);
+    return { view, start: end, end: end + this.#storedLength(id) };
+  }
+
+  /** The view is valid until the next call to the store. */
+  #viewData(id: ZnodeId): Buffer {
+    const { view, start, end } = this.#isPacked(id) ? this.#unpack(id) : this.#storedData(id);
+    return Buffer.from(view.buffer, view.byteOffset + start, end - start);
+  }
+
+  /** Returns the packed form of data, if it has one, and then leaves a copy of the data in `#plain`. */
+  #pack(data: Span | null, nameLength: number, own: AccessList, parent: AccessList): ByteRange | undefined {
+    if (data === null || data.length < PACKED_BYTES.min || data.length > PACKED_BYTES.max) return undefined;
+    if (nameLength > PACKED_NAME_BYTES_MAX) return undefined;
+    const start = PACKED_NAME_BYTES_MAX;
+    data.copyTo(this.#plain, start);
+    return this.#packer.pack({ view: this.#plainView, start, end: start + data.length }, { own, parent });
+  }
+
+  /** Unpacks a znode's data into `#plain`. */
+  #unpack(id: ZnodeId): ByteRange {
+    const start = PACKED_NAME_BYTES_MAX;
+    this.#packer.unpack(this.#storedData(id), this.#plainView, start);
+    return { view: this.#plainView, start, end: start + this.dataLength(id) };
+  }
+
+  /** Copies a znode's name in front of the data in `#plain`. */
+  #putPlainName(id: ZnodeId): ByteRange {
+    const name = this.nameView(id);
+    const start = PACKED_NAME_BYTES_MAX - (name.end - name.start);
+    return { view: this.#plainView, start, end: copyBytes(this.#plainView, start, name.view, name.start, name.end) };
+  }
+
+  /** Stores data after the name, in a block that has room for it. `packed` is the result of `#pack`. */
+  #putData(id: ZnodeId, data: Span | null, packed: ByteRange | undefined): void {
+    const { base, heap } = this;
+    const length = data === null ? -1 : data.length;
+    const name = this.nameView(id);
+    if (packed === undefined) {
+      base.setInt(id, BASE.dataLength, length);
+      data?.copyTo(heap.bytes(base.int(id, BASE.address)), name.end);
+    } else {
+      base.setInt(id, BASE.dataLength, toPackedLengths(length, packed.end));
+      copyBytes(name.view, name.end, packed.view, 0, packed.end);
+      this.#savedBytes += this.#measureSaving(id);
+    }
+    // The hash is of the data as it came, so `matchesChecksum` also checks the packing.
+    const hash = hashBlock(packed === undefined ? name : this.#putPlainName(id), length);
+    this.#checksum = (this.#checksum + hash) | 0;
+  }
+
+  /** Reverses the bookkeeping of `#putData`. Afterwards, only the lengths of the data may be read. */
+  #releaseData(id: ZnodeId): void {
+    this.#checksum = (this.#checksum - this.#hashBlock(id)) | 0;
+    if (!this.#isPacked(id)) return;
+    this.#savedBytes -= this.#measureSaving(id);
+    this.#packer.release(this.#storedData(id));
+  }
+
+  #measureSaving(id: ZnodeId): number {
+    return blockBytes(this.#plainLength(id)) - blockBytes(this.#blockLength(id));
   }
 
   /** Gives a znode a new block that starts with the first `kept` bytes of the old one. */
@@ -389,30 +503,24 @@ export class ZnodeStore {
     return { bytes, start, end: start + nameLengthAt(bytes, at) };
   }
 
-  #write(id: ZnodeId, { octets, start, end }: NameRange, initial: ZnodeInit): void {
+  #write(id: ZnodeId, { octets, start, end }: NameRange, initial: ZnodeInit, parentList: AccessList): void {
     const { data, acl, lifetime, czxid, ctimeMs } = initial;
     const { base, heap } = this;
     const nameLength = end - start;
-    const address = heap.allocate(nameSize(nameLength) + (data === null ? 0 : data.length));
+    const packed = this.#pack(data, nameLength, acl, parentList);
+    const address = heap.allocate(nameSize(nameLength) + (packed?.end ?? data?.length ?? 0));
     const bytes = heap.bytes(address);
     const at = beginName(bytes, heap.offset(address), nameLength, LIFETIMES.indexOf(lifetime));
     for (let i = 0; i < nameLength; i += 1) bytes[at + i] = octets.charCodeAt(start + i);
-    if (data !== null) data.copyTo(bytes, at + nameLength);
     base.setDouble(id, BASE.czxid, czxid);
     base.setDouble(id, BASE.ctime, ctimeMs);
     base.setInt(id, BASE.address, address);
-    base.setInt(id, BASE.dataLength, data === null ? -1 : data.length);
     base.setInt(id, BASE.listOrExtension, this.lists.take(acl));
-    this.#addToChecksum(id, 1);
-  }
-
-  #addToChecksum(id: ZnodeId, sign: 1 | -1): void {
-    this.#checksum = (this.#checksum + sign * this.#hashBlock(id)) | 0;
+    this.#putData(id, data, packed);
   }
 
   #hashBlock(id: ZnodeId): number {
-    const { view, start, end } = this.nameView(id);
-    return mixBytes(0, view, start, end + Math.max(0, this.dataLength(id)));
+    return hashBlock(this.contentView(id), this.dataLength(id));
   }
 
   #unlink(id: ZnodeId): void {
@@ -439,6 +547,11 @@ export class ZnodeStore {
     for (let i = start; i < end; i += 1) if (bytes[shift + i] !== octets.charCodeAt(i)) return false;
     return true;
   }
+}
+
+/** Hashes a name and the data that follows it. */
+function hashBlock({ view, start, end }: ByteRange, dataLength: number): number {
+  return mixBytes(0, view, start, end + Math.max(0, dataLength));
 }
 
 // Cached because global lookups are slow in a separate VM context, such as a test runner's.

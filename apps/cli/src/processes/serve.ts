@@ -4,7 +4,6 @@ import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 import { answerProbes, instructions, onParentGone, type Probe, sendToParent } from './parent.ts';
-import { releaseStartupMemory } from './release-startup-memory.ts';
 import { shrinkWhenIdle } from './shrink-when-idle.ts';
 
 /** A long-running server process. */
@@ -37,8 +36,7 @@ export async function serve({ output, stop }: Context, service: Service): Promis
   // A closed standard output does not stop a service.
   const { failed } = service;
   const end = AbortSignal.any([stop, parentGone.signal, ...(failed === undefined ? [] : [failed])]);
-  if (instructions !== undefined) releaseStartupMemory();
-  const stopShrinking = shrinkWhenIdle();
+  const stopShrinking = shrinkWhenIdle({ releasesStartup: instructions !== undefined });
   if (!end.aborted) await once(end, 'abort');
   stopShrinking();
   try {

@@ -10,7 +10,6 @@ import { isLoopback } from '../input/listen-host.ts';
 import { readTextSync } from '../input/text-input.ts';
 import { runnerUser } from '../input/user.ts';
 import { createFile, makeDataDirectory } from '../processes/make-data-directory.ts';
-import { releaseStartupMemory } from '../processes/release-startup-memory.ts';
 import { shrinkWhenIdle } from '../processes/shrink-when-idle.ts';
 import { type LoadedConfig, loadConfig, type RawServe } from './config/load-config.ts';
 import type { ServeConfig } from './config/schema.ts';
@@ -63,8 +62,7 @@ async function supervise(context: Context, options: SupervisorOptions): Promise<
   try {
     await Promise.race([stopped, supervisor.start(server.gateway)]);
     if (!stop.aborted) await announce(context, { ...options, supervisor, server });
-    releaseStartupMemory();
-    shrinkWhenIdle();
+    shrinkWhenIdle({ releasesStartup: true });
     await stopped;
     log.logger.info({ event: 'serve_stopping' }, 'stopping the components; a second signal kills them');
   } finally {

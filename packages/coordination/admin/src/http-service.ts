@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Logger, messageOf } from '@reeve/base';
 import { closeServer, listenOn } from '@reeve/base/http';
 import { type HttpAddress, HttpError } from './http-error.ts';
@@ -39,6 +39,8 @@ type HttpHandler = (parsed: HttpRequest) => Promise<HttpAnswer>;
  * @throws HttpError if the server cannot listen
  */
 export async function serveHttp(address: HttpAddress, handler: HttpHandler, logger: Logger): Promise<HttpService> {
+  // An import would also load the WebSocket client of Node.js, which takes megabytes.
+  const { createServer } = process.getBuiltinModule('node:http');
   const server = createServer(
     { headersTimeout: Math.min(HEAD_MS_MAX, address.idleMs), connectionsCheckingInterval: HEAD_CHECK_MS },
     (request, response) => void respond(request, response, { handler, logger }),

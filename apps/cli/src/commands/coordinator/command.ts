@@ -89,6 +89,8 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const where = instructions?.zooCfg ?? toServerOptions(raw);
   const { runCoordinator } = await import('@reeve/coordinator');
   const logger = await createLogger({ name: 'coordinator', level: context.settings.logLevel });
+  // After the imports, whose code caches a changed flag would invalidate, and before the recovery.
+  setFlagsFromString(HEAP_GROWTH);
   const coordinator = await interruptible(runCoordinator({ ...where, logger }), context.stop);
   const { host, dataDirectory } = coordinator.config;
   const { port, securePort, adminPort, metricsPort, credentialFile } = coordinator;
@@ -101,7 +103,6 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
     credentialFile === undefined ? '' : `\nOther users and ZooKeeper clients need the credential in ${credentialFile}`;
   const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}${credential}`;
   const { failed } = coordinator;
-  setFlagsFromString(HEAP_GROWTH);
   const probe = { health: () => toHealth(coordinator.findProblem()), metrics: coordinator.readMetrics };
   return serve(context, { facts, message, failed, probe, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }

@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { type Logger, MEBIBYTE } from '@reeve/base';
 import type { MasterCount } from '@reeve/master';
 import type { Command } from 'commander';
@@ -14,6 +13,7 @@ import { createLogger } from '../../logger.ts';
 import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
+import { limitHeapGrowth } from '../../processes/limit-heap-growth.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '../../settings.ts';
@@ -30,8 +30,6 @@ interface RawMaster extends RawStart, RawMetrics {
   readonly retainFailed?: number;
 }
 
-/** By default V8 lets the heap grow to four times its live size, which for a master is mostly the backlog. */
-const HEAP_GROWTH = '--heap-growing-percent=20';
 /** On shutdown a master only waits for its in-flight writes. */
 const STOP_MS_MAX = 5_000;
 
@@ -100,7 +98,7 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   };
   const served = await serveMetrics(raw, () => loadMetrics(logger), logger);
   // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
-  setFlagsFromString(HEAP_GROWTH);
+  limitHeapGrowth();
   const onCount = (count: MasterCount) => served?.metrics.count(count);
   const watch = new CrashWatch(context.settings);
   const running = await startService(context, { ...raw, logger }, async () => {

@@ -43,13 +43,13 @@ export const JOURNAL_FOLDERS = ['steps', 'signals', 'streams', 'links', 'request
 /** The bucketed folders whose children are named by task id. */
 export const BUCKET_FOLDERS = ['tasks', 'statuses', 'retries', 'cancels', 'checkpoints'] as const;
 
-const KIND_BY_FOLDER: Readonly<Record<string, 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'>> = {
-  tasks: 'task',
-  statuses: 'status',
-  retries: 'retry',
-  cancels: 'cancel',
-  checkpoints: 'checkpoint',
-};
+const KIND_BY_FOLDER: ReadonlyMap<string, 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'> = new Map([
+  ['tasks', 'task'],
+  ['statuses', 'status'],
+  ['retries', 'retry'],
+  ['cancels', 'cancel'],
+  ['checkpoints', 'checkpoint'],
+]);
 
 /** The znode paths of all records below one root. */
 export class Layout {
@@ -310,6 +310,6 @@ function parseWorkerPath(folder: string, workerId: string): PathKind | undefined
 
 function parseTaskPath(folder: string, group: string, taskId: TaskId): PathKind | undefined {
   if (folder === 'assignments') return { kind: 'assignment', workerId: group, taskId };
-  const kind = KIND_BY_FOLDER[folder];
+  const kind = KIND_BY_FOLDER.get(folder);
   return kind !== undefined && group === bucketOf(taskId) ? { kind, taskId } : undefined;
 }

@@ -268,13 +268,14 @@ export class Scheduler {
     this.#loadWorkers();
     this.#loadUncounted();
     this.#assign();
-    // Specs found in the cache can be assigned immediately.
-    if (this.#read()) this.#assign();
+    // That assignment may have begun a linger. Specs found in the cache can be assigned immediately.
+    const heldUntil = this.#linger.findEnd(this.#clock.now());
+    if (heldUntil === undefined && this.#read()) this.#assign();
     this.#writeDefaults();
     this.#loadKeys();
     this.#runRepairs();
     this.#runControllers();
-    let dueAt = this.#state.dueAt ?? NEVER;
+    let dueAt = Math.min(this.#state.dueAt ?? NEVER, heldUntil ?? NEVER);
     for (const controller of this.#controllers) dueAt = Math.min(dueAt, controller.dueAt ?? NEVER);
     this.#wakeAt(dueAt);
   }

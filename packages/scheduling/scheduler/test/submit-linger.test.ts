@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { LINGER_MS, LINGER_TASKS_MAX, STREAM_LINGER_MS, SubmitLinger } from '../src/backlog/submit-linger.ts';
+import { LINGER_MS, LINGER_TASKS_MAX, STREAM, SubmitLinger } from '../src/backlog/submit-linger.ts';
 
 const NOW = 1_000;
 const END = NOW + LINGER_MS;
@@ -55,7 +55,7 @@ function measureLingers(arrivals: readonly number[], rounds: number): readonly n
     counts.unread = 0;
     linger.assigned(start);
     for (let ms = 1; ; ms += 1) {
-      if (arrivals.includes(ms)) counts.unread += 1;
+      counts.unread += arrivals.filter((at) => at === ms).length;
       if (ms === 2) counts.finished += 1;
       const end = linger.findEnd(start + ms);
       if (end === undefined && (ms >= 2 || counts.unread > 0)) return ms;
@@ -63,16 +63,37 @@ function measureLingers(arrivals: readonly number[], rounds: number): readonly n
   });
 }
 
-test('SubmitLinger groups submits for longer if they keep arriving regardless of results', () => {
-  expect(measureLingers([1, 2, 3, 4, 5, 6], 4)).toEqual([2, STREAM_LINGER_MS, STREAM_LINGER_MS, STREAM_LINGER_MS]);
+const EVERY_MS = Array.from({ length: STREAM.lingerMs }, (_, at) => at + 1);
+
+test.each([
+  ['one by one', EVERY_MS],
+  ['in bursts', [1, 8, 15].flatMap((ms) => Array.from({ length: 10 }, () => ms))],
+])('SubmitLinger groups submits for longer if they keep arriving %s, regardless of results', (_, arrivals) => {
+  expect(measureLingers(arrivals, 4)).toEqual([2, STREAM.lingerMs, STREAM.lingerMs, STREAM.lingerMs]);
 });
 
 test.each([
-  ['are too few', [1, 5]],
-  ['dry up', [1, 2, 3]],
-])('SubmitLinger tries a long linger ever more rarely if the submits %s', (_, arrivals) => {
-  const long = measureLingers(arrivals, 20).flatMap((ms, round) => (ms === STREAM_LINGER_MS ? [round] : []));
+  ['are too few', [1, 6, 12], STREAM.lingerMs],
+  ['dry up', [1, 1, 1, 1, 2, 2, 2, 3], 3 + STREAM.gapMs],
+])('SubmitLinger tries a long linger ever more rarely if the submits %s', (_, arrivals, longMs) => {
+  const long = measureLingers(arrivals, 20).flatMap((ms, round) => (ms === longMs ? [round] : []));
   expect(long).toEqual([1, 4, 9, 18]);
+});
+
+test('SubmitLinger does not hold the first task after a stream has paused', () => {
+  const counts = { unread: 0, served: 0, finished: 0 };
+  const linger = new SubmitLinger({ counts });
+  for (let ms = 0; ms < 100; ms += 1) {
+    counts.unread += 1;
+    if (linger.findEnd(ms) !== undefined) continue;
+    counts.unread = 0;
+    linger.assigned(ms);
+  }
+  expect(linger.findEnd(1_000)).toBeUndefined();
+  counts.unread = 0;
+  linger.assigned(1_000);
+  counts.unread = 1;
+  expect(linger.findEnd(1_000 + STREAM.gapMs)).toBeUndefined();
 });
 
 test('SubmitLinger never holds a task that is submitted after a result', () => {

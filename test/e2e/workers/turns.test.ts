@@ -132,9 +132,10 @@ describe('an HTTP worker', () => {
     const value = JSON.parse(`${'['.repeat(1_001)}${']'.repeat(1_001)}`) as unknown;
     const reports = [
       { result: value },
-      { save: value },
+      { save: value, error: { message: 'later' } },
       { writes: [{ serial: 0, stream: 'out', value }] },
-      { result: 1 },
+      // The checkpoint of a success is never read, so it cannot cost the result.
+      { result: 1, save: value },
     ];
     const tasks = await reeve.submitAll(reports.map((_, payload) => ({ handler: 'double', payload, queue: 'deep' })));
     let last = lease;

@@ -117,7 +117,8 @@ export class TaskReports {
     } else if (given !== undefined) {
       pool.markReturned(given);
       this.#options.logs.complete(given.spec, reported.output);
-      await this.#save(reported, given, deadline);
+      // No attempt follows a success, and a full coordinator would defer the task for its checkpoint.
+      if (!this.#isSuccess(parseReportedResult(reported, given.at), given)) await this.#save(reported, given, deadline);
       const failure = await this.#storeStreams(reported, given);
       if (failure === undefined) await this.#storeResult(reported, given, deadline);
       else this.#finish(reported, given, failure);
@@ -126,11 +127,9 @@ export class TaskReports {
   }
 
   async #storeResult(reported: ReportedFinished, given: DeliveredTask, deadline: number): Promise<void> {
-    const { pool, values, references, closed } = this.#options;
+    const { values, references, closed } = this.#options;
     const result = parseReportedResult(reported, given.at);
-    // The result of an attempt that was asked to stop is discarded.
-    if (result.kind !== 'succeeded' || pool.reasonToStop(given.taskId, given.fence) !== undefined)
-      return this.#finish(reported, given, result);
+    if (!this.#isSuccess(result, given)) return this.#finish(reported, given, result);
     const finish = (stored: StoredValue) => {
       if (stored.kind === 'inline') this.#finish(reported, given, result);
       else if (stored.kind === 'blob')
@@ -145,6 +144,11 @@ export class TaskReports {
     await this.#inBackground(given, { value: result.result, deadline }, async () =>
       finish(await values.store(value, closed, this.#options.waits)),
     );
+  }
+
+  /** The result of an attempt that was asked to stop is discarded. */
+  #isSuccess(result: AttemptResult, given: DeliveredTask): result is Extract<AttemptResult, { kind: 'succeeded' }> {
+    return result.kind === 'succeeded' && this.#options.pool.reasonToStop(given.taskId, given.fence) === undefined;
   }
 
   #finish(reported: ReportedFinished, given: DeliveredTask, result: AttemptResult): void {

@@ -88,7 +88,7 @@ export class ClusterWatcher {
     if (this.#isStopped) return this.stop();
     while (!this.isSynced) {
       const losses = this.#losses;
-      await Promise.all([this.#muteSteps(), this.#list()]);
+      await Promise.all([this.#muteUnused(), this.#list()]);
       if (this.#synced >= 0) await this.#listChanged();
       this.#synced = losses;
     }
@@ -101,12 +101,13 @@ export class ClusterWatcher {
   }
 
   /**
-   * Each step of a durable task would wake every master, which needs to know only that the task has a journal. The bounds of a
-   * namespace count the steps too.
+   * Each step of a durable task would wake every master, which needs to know only that the task has a journal. Deduplication
+   * keys are of no use to it either. The bounds of a namespace count both.
    */
-  async #muteSteps(): Promise<void> {
+  async #muteUnused(): Promise<void> {
     const { client, layout } = this.#options;
-    if (namespaceAt(layout.root) === undefined) await client.muteEvents?.(layout.steps, STEP_DEPTH);
+    if (namespaceAt(layout.root) !== undefined) return;
+    await Promise.all([client.muteEvents?.(layout.steps, STEP_DEPTH), client.muteEvents?.(layout.uniques, 1)]);
   }
 
   async #list(): Promise<void> {

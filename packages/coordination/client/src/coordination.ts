@@ -160,8 +160,8 @@ export interface Coordination {
    */
   setWill?(path: string, data: Uint8Array, options?: RequestOptions): Promise<void>;
   /**
-   * Stops the events, of all watches, for znodes that are at least `depth` levels below `path`. A connection has one such
-   * rule, which a depth of 0 removes; set it again after a reconnect. It is only a hint: Apache ZooKeeper keeps sending the events.
+   * Stops the events, of all watches, for znodes that are at least `depth` levels below `path`. A connection keeps the
+   * rules of its last 8 paths, and a depth of 0 removes one; set them again after a reconnect. It is only a hint: Apache ZooKeeper keeps sending the events.
    */
   muteEvents?(path: string, depth: number, options?: RequestOptions): Promise<void>;
   getChildren(path: string, options?: WatchOptions): Promise<readonly string[]>;

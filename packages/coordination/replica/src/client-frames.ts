@@ -179,9 +179,14 @@ function acceptWill(connection: Connection, { path, will }: RequestOf<'exists'>)
   return true;
 }
 
+/** Each event is compared with all rules of its connection. */
+const MUTE_RULES_MAX = 8;
+
 function acceptMute(connection: Connection, { path, mutedDepth: depth }: RequestOf<'sync'>): void {
-  if (depth !== undefined)
-    connection.muted = depth > 0 ? { prefix: path === '/' ? path : `${path}/`, depth } : undefined;
+  if (depth === undefined) return;
+  const prefix = path === '/' ? path : `${path}/`;
+  const others = connection.muted.filter((rule) => rule.prefix !== prefix);
+  connection.muted = depth > 0 ? [...others, { prefix, depth }].slice(-MUTE_RULES_MAX) : others;
 }
 
 function tryDecode<T>(codec: Codec<T>, reader: Reader): T | undefined {

@@ -91,8 +91,8 @@ export class Connection {
   client: 'current' | 'before 3.4' = 'current';
   /** Whether watch events carry the znode's content, an extension that Reeve's client requests. */
   events: 'bare' | 'with_content' = 'bare';
-  /** The znodes whose events the client does not want: those that are at least `depth` levels below a folder. */
-  muted: { readonly prefix: string; readonly depth: number } | undefined = undefined;
+  /** The znodes whose events the client does not want: those that are at least `depth` levels below one of these folders. */
+  muted: readonly { readonly prefix: string; readonly depth: number }[] = [];
   /** The write to make if the connection breaks, like a will message in MQTT. */
   will: { readonly path: string; readonly data: Buffer } | undefined = undefined;
   /** The SASL exchange, once started. */

@@ -256,10 +256,13 @@ export class ReplyWriter {
 }
 
 function isMuted({ muted }: Connection, path: string): boolean {
-  if (muted === undefined || !path.startsWith(muted.prefix)) return false;
-  let depth = 0;
-  for (let slash = muted.prefix.length - 1; slash >= 0; slash = path.indexOf('/', slash + 1)) depth += 1;
-  return depth >= muted.depth;
+  for (const rule of muted) {
+    if (!path.startsWith(rule.prefix)) continue;
+    let depth = 0;
+    for (let slash = rule.prefix.length - 1; slash >= 0; slash = path.indexOf('/', slash + 1)) depth += 1;
+    if (depth >= rule.depth) return true;
+  }
+  return false;
 }
 
 /** Whether the request says that the client accepts events with content. */

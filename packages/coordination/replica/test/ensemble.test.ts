@@ -244,7 +244,11 @@ test.each(['leader', 'follower'] as const)(
     ensemble.ask(client, 'sync', { path: '/a' });
     const heard = ['/a', '/a/b', '/ab', '/ab/c', '/ab/c/d'];
     expect(listEvents([...heard, '/a/b/c', '/a/b/c/d'])).toEqual(heard);
+    ensemble.ask(client, 'sync', { path: '/ab', mutedDepth: 1 });
+    expect(listEvents(['/a/b/d', '/ab/d'])).toEqual([]);
     ensemble.ask(client, 'sync', { path: '/a', mutedDepth: 0 });
-    expect(listEvents(['/a/b/e'])).toEqual(['/a/b/e']);
+    expect(listEvents(['/a/b/e', '/ab/e'])).toEqual(['/a/b/e']);
+    for (let rule = 0; rule < 8; rule += 1) ensemble.ask(client, 'sync', { path: `/other${rule}`, mutedDepth: 1 });
+    expect(listEvents(['/ab/f'])).toEqual(['/ab/f']);
   },
 );

@@ -117,34 +117,36 @@ async function readStates(
   { layout, keys }: { readonly layout: Layout; readonly keys: readonly Held[] },
   options?: RequestOptions,
 ): Promise<readonly HolderState[]> {
-  const pathsOf = (some: readonly Held[], kind: 'status' | 'task') =>
-    some.map(({ record }) => layout[kind](record.taskId));
+  const toStatusPaths = (some: readonly Held[]) => some.map(({ record }) => layout.status(record.taskId));
+  // A key outlives its task, so a holder that has started has usually finished, and one read shows that.
+  const started = keys.filter(({ marks, record }) => !marks.includes(record.taskId));
+  const hasStatus = await existAll(client, toStatusPaths(started), options);
+  const finished = new Set(started.filter((_, at) => hasStatus[at]));
+  const open = keys.filter((key) => !finished.has(key));
   // In the order of a task's life: a request is deleted with the write of the status, and the spec after that.
   const exists = await existAll(
     client,
-    keys.flatMap(({ record: { taskId } }) => [layout.cancel(taskId), layout.status(taskId)]),
+    open.flatMap(({ record: { taskId } }) => [layout.cancel(taskId), layout.status(taskId), layout.task(taskId)]),
     options,
   );
-  const finished = new Set(keys.filter((_, at) => exists[2 * at + 1]));
-  const unfinished = keys.filter((key) => !finished.has(key));
+  for (const [at, key] of open.entries()) if (exists[3 * at + 1]) finished.add(key);
+  const cancelled = new Set(open.filter((_, at) => exists[3 * at]));
+  const withSpec = new Set(open.filter((key, at) => exists[3 * at + 2] && !finished.has(key)));
   const throttled = [...finished].filter(({ record }) => record.storedUntil !== undefined);
-  const [hasSpec, statuses] = await Promise.all([
-    existAll(client, pathsOf(unfinished, 'task'), options).then((all) => byKey(unfinished, all)),
-    readOutlines(client, pathsOf(throttled, 'status'), options).then((all) => byKey(throttled, all)),
-  ]);
+  const statuses = byKey(throttled, await readOutlines(client, toStatusPaths(throttled), options));
   // The marker is written before the task is deleted, so it is read last.
   const deleted = keys.filter(
-    (key) => key.record.storedUntil !== undefined && hasSpec.get(key) !== true && statuses.get(key)?.ok !== true,
+    (key) => key.record.storedUntil !== undefined && !withSpec.has(key) && statuses.get(key)?.ok !== true,
   );
   const markers = deleted.map(({ hash, version }) => layout.undone(hash, version));
   const wasUndone = byKey(deleted, await existAll(client, markers, options));
-  return keys.map((key, at): HolderState => {
+  return keys.map((key): HolderState => {
     const isUnstarted = key.marks.includes(key.record.taskId);
     const undone = (wasUndone.get(key) ?? hasUndoneStatus(statuses.get(key))) && { isCancelled: true };
     if (finished.has(key)) return { task: 'finished', ...undone };
-    if (hasSpec.get(key) !== true) return { task: 'gone', ...undone };
+    if (!withSpec.has(key)) return { task: 'gone', ...undone };
     const task = isUnstarted ? 'waiting' : 'started';
-    return exists[2 * at] ? { task, isCancelled: true } : { task };
+    return cancelled.has(key) ? { task, isCancelled: true } : { task };
   });
 }
 

@@ -53,6 +53,18 @@ describe('plan()', () => {
     expect(tree.plan(12)).toEqual({});
   });
 
+  test.each([
+    ['fills one worker after another if the backlog fills all', 20, undefined, [4, 2]],
+    ['spreads a backlog that leaves slots free', 11, undefined, [2, 2, 2]],
+    ['spreads a backlog of which a limit starts only a part', 20, 6, [2, 2, 2]],
+  ])('%s', (_, tasks, limit, counts) => {
+    const tree = new FakeTree();
+    for (const workerId of 'abc') tree.worker(workerId, { slots: 4 });
+    if (limit !== undefined) tree.state.limitQueues(new Map([['default', limit]]));
+    for (let n = 1; n <= tasks; n += 1) tree.submit(idOf(n));
+    expect(Object.values(tree.plan(10, { decisionsMax: 6 })).map(({ length }) => length)).toEqual(counts);
+  });
+
   test('orders by priority, then age', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 3 });

@@ -90,6 +90,8 @@ class Placement {
   readonly #leastLoaded = new Map<ReadyQueue, LeastLoaded>();
   readonly #decisions: Decision[] = [];
   #hasContest = false;
+  #lastQueue: ReadyQueue | undefined;
+  #lastLoad: WorkerLoad | undefined;
 
   constructor(input: PlacementInput, { horizonMs }: PrefetchLimits, now: number) {
     this.#input = input;
@@ -200,7 +202,8 @@ class Placement {
     const prefetch = this.#findPrefetch(requirements, head);
     const isShared = groups.length !== 1;
     if (isShared && !this.#leastLoaded.has(readyQueue)) this.#leastLoaded.set(readyQueue, new LeastLoaded(groups));
-    const load = (isShared ? this.#leastLoaded.get(readyQueue) : groups[0])?.pick(prefetch);
+    const filling = prefetch === 'allowed' ? this.#findFilling(readyQueue) : undefined;
+    const load = filling ?? (isShared ? this.#leastLoaded.get(readyQueue) : groups[0])?.pick(prefetch);
     if (load !== undefined && isStalled(load, requirements)) return pickUnstalled(readyQueue);
     if (load === undefined || prefetch !== 'allowed') return load;
     // Do not prefetch a task that this worker would pin: if the worker stopped first, it would stay pinned to a release
@@ -208,6 +211,19 @@ class Placement {
     if (findNewPin(load.record, requirements) !== undefined && load.room('never') === 0) return undefined;
     if (head.largeBytes === 0) return load;
     return fitsPrefetch(head.largeBytes, load.tasks - load.record.slots) ? load : undefined;
+  }
+
+  /**
+   * Returns the worker of the last start, if it has a free slot and the backlog will fill all slots anyway. Its tasks then share
+   * one event, one read and one write, whereas a plan that is spread over hundreds of workers gives each a single task.
+   */
+  #findFilling(readyQueue: ReadyQueue): WorkerLoad | undefined {
+    const load = this.#lastLoad;
+    if (readyQueue !== this.#lastQueue || load === undefined || load.room('never') === 0) return undefined;
+    if (this.#input.gates.concurrency.isQueueLimited(readyQueue.requirements)) return undefined;
+    let slots = 0;
+    for (const { workerClass } of readyQueue.groups) slots += workerClass.slots;
+    return readyQueue.ready >= slots ? load : undefined;
   }
 
   /**
@@ -254,6 +270,8 @@ class Placement {
     if (needs) this.#resources.take(task, load, needs);
     const turn = gates.reservations.toTurn(task);
     if (turn !== undefined) lastStarts.add(turn, load, needs);
+    this.#lastQueue = readyQueue;
+    this.#lastLoad = load;
     task.reservedFor = load;
     load.reserve();
     shares.serve(task);

@@ -25,6 +25,7 @@ import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
 import { createCallerHandler } from './workloads/limited-steps.ts';
 import { createLoopHandlers } from './workloads/loops.ts';
+import { createOutageHandlers } from './workloads/outage.ts';
 import { KEEPER_PREFIX, toReleaseOptions } from './workloads/releases.ts';
 
 const SESSION_TIMEOUT_MS = 2_000;
@@ -251,6 +252,7 @@ export class Cluster {
         ...createLoopHandlers(this.#recorder),
         ...(this.#setup.relays > 0 && OUTBOX_HANDLERS),
         ...createOrderHandlers({ recorder: this.#recorder, isNew: (node.release ?? 1) > 1 }),
+        ...createOutageHandlers(this.#recorder),
         caller: createCallerHandler(this.#recorder),
         ...this.handlers.bind(process),
         ...this.#generated.bind(process, this.#setup),

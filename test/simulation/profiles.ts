@@ -49,6 +49,7 @@ const ALL_STORIES = {
   turns: 0,
   'limited-steps': 0,
   outbox: 0,
+  outage: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -266,6 +267,18 @@ const STORY_PROFILES = {
       { everyMs: 500, weights: LINKS, on: /^(w|primary)/ },
       { everyMs: 1_500, weights: { ...EXITS, 'kill-after': 1 }, on: /^(w|primary)/ },
       { everyMs: 5_000, weights: { crash: 2, 'crash-after': 1, freeze: 1 } },
+    ],
+  },
+  /** A service is down under a circuit breaker. */
+  breaker: { durationMs: 1, streams: [{ everyMs: 1e9, isPrompt: true, weights: { outage: 1 } }] },
+  /** The same while workers and primaries fail. */
+  'breaker-failover': {
+    durationMs: 5_000,
+    setup: { masters: 2 },
+    streams: [
+      { everyMs: 1e9, isPrompt: true, weights: { outage: 1 } },
+      { everyMs: 600, weights: LINKS, on: /^(w|primary)/ },
+      { everyMs: 1_200, weights: { ...EXITS, 'kill-after': 1 }, on: /^(w|primary)/ },
     ],
   },
 } as const satisfies Record<string, Profile>;

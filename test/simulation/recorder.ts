@@ -3,6 +3,7 @@ import type { TaskId } from '@reeve/sdk';
 import type { CommittedTxn } from '@reeve/simulator';
 import type { Span } from '@reeve/wire';
 import { BlobLedger } from './blobs/blob-ledger.ts';
+import type { Outage } from './checkers/breakers.ts';
 import { COUNTS_PATH } from './checkers/counts.ts';
 import { Ledger } from './checkers/ledger.ts';
 import type { Conversation, Loop } from './checkers/loops.ts';
@@ -46,6 +47,7 @@ export class Recorder {
   readonly loops = new Map<string, Loop>();
   readonly conversations: Conversation[] = [];
   readonly stepTries: StepTry[] = [];
+  readonly outages: Outage[] = [];
   readonly outbox = new SimulatedTable();
   /** By the id of their outermost task. */
   readonly orders = new Map<TaskId, Order>();

@@ -44,6 +44,26 @@ const IGNORE_REPEAT_CAUGHT: Patch = { find: 'repeatCaught === true ? 0 : Math.ma
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
+  'probe-forgotten': {
+    bug: 'a new primary starts a second probe beside the one in flight',
+    patches: [{ find: 'if (!isRunning) return;', replace: 'return;' }],
+    rules: ['breaker-hold'],
+    profile: 'breaker-failover',
+  },
+  'outage-uses-retry': {
+    bug: 'the failures that open a circuit breaker use a retry',
+    patches: [
+      { find: 'if (spares === undefined) return true;', replace: 'if (spares === undefined) return guard.isProbe;' },
+    ],
+    rules: ['breaker-retry'],
+    profile: 'breaker',
+  },
+  'poison-always-probes': {
+    bug: 'a task that always fails keeps a circuit breaker open',
+    patches: [{ find: 'return this.breakers.findYield(task);', replace: 'return undefined;' }],
+    rules: ['breaker-poison'],
+    profile: 'breaker',
+  },
   'retry-never-refused': {
     bug: 'a retry discards a refund that is in place, and ships',
     patches: [{ find: 'const own = blocking.length === 0 ?', replace: 'const own = true ?' }],

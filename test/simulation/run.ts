@@ -3,6 +3,7 @@ import { World } from '@reeve/simulator';
 import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simulated-store.ts';
 import { checkApprovals } from './checkers/approvals.ts';
 import { checkConnections, checkProbes } from './checkers/bandwidth.ts';
+import { checkBreaker } from './checkers/breakers.ts';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkCodeChanges } from './checkers/code-changes.ts';
 import { checkCounts } from './checkers/counts.ts';
@@ -99,6 +100,10 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkLoops(recorder.loops, ledger, history.commits)) recorder.report(violation);
   for (const violation of checkConversations(recorder.conversations, ledger, history.commits))
     recorder.report(violation);
+  for (const outage of recorder.outages) {
+    const evidence = { tasks: ledger.tasks, commits: history.commits, hasFaults: faults.length > 0 };
+    for (const violation of checkBreaker(outage, evidence)) recorder.report(violation);
+  }
   for (const violation of checkTurns(ledger)) recorder.report(violation);
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
   for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);
@@ -208,6 +213,7 @@ class Run {
     const isProgressing = () =>
       recorder.observations.passes.some((pass) => isRecent(pass.executions.at(-1) ?? pass)) ||
       recorder.stepTries.some(isRecent) ||
+      recorder.outages.some(({ calls }) => calls.some(({ end }) => isRecent({ start: end }))) ||
       recorder.provider.ledger.some(({ at }) => isRecent({ start: at })) ||
       history.calls.some((call) => call.method === 'retry' && call.error === undefined && isRecent(call));
     for (let round = 1; result === 'timeout' && round < RECOVERY_ROUNDS_MAX && isProgressing(); round += 1)

@@ -146,6 +146,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   member_vote_invalid: ONLY_MEMBERS,
   metrics_names_full: 'Do not generate a queue or handler name per task. Use a tag, a key or the payload.',
   namespaces_not_served: CHECK_COORDINATOR,
+  breaker_opened: 'Check the service that its tasks call. `reeve breakers list` shows the next probe.',
   hold_ignored: 'Submit the task with the key that its handler passes to `RetryAfter`.',
   namespace_unbounded: 'Let masters create znodes below `/zookeeper/quota`, or set a ZooKeeper quota on the root.',
   notices_not_delivered: 'See `reason`. The console may lack the `operator` role.',

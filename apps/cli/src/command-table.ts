@@ -58,6 +58,7 @@ export const groups: readonly Group[] = [
       { names: ['handlers'], load: async () => (await import('./commands/tasks/handlers-command.ts')).addHandlers },
       { names: ['weights'], load: async () => (await import('./commands/tasks/weights-command.ts')).addWeights },
       { names: ['keys'], load: async () => (await import('./commands/tasks/keys-command.ts')).addKeys },
+      { names: ['breakers'], load: async () => (await import('./commands/tasks/breakers-command.ts')).addBreakers },
       { names: ['status'], load: async () => (await import('./commands/cluster/status-command.ts')).addStatus },
       {
         names: ['workers', 'masters'],

@@ -414,6 +414,10 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call('POST /schedules/yearly/pause', {});
   await call('PUT /rates/queue/idle', { rate: '10/s' });
   await call('GET /rates');
+  await call('PUT /breakers/key/api', { failures: 3 });
+  await call('GET /breakers');
+  await call('POST /breakers/key/api/close', {});
+  await call('DELETE /breakers/key/api');
   await call('POST /tasks', { handler: 'echo', unique: 'contract' });
   await call('GET /tasks/find?handler=echo&unique=contract');
   await call('DELETE /rates/queue/idle');

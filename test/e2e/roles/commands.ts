@@ -68,6 +68,7 @@ export const PREPARATIONS: readonly string[] = [
   'handlers pause nothing',
   'weights set acme 2',
   'weights set globex 2',
+  'breakers set key crm',
   'fleet apply {files}/fleet.yaml --no-wait',
   'hosts drain somewhere',
   'namespaces create spare',
@@ -178,6 +179,10 @@ const TASKS: readonly CommandRow[] = [
   ['keys list', ALL],
   ['keys set', 'o', 'api --rate 5/s --limit 2'],
   ['keys release', ALL, 'api:unheld'],
+  ['breakers list', ALL],
+  ['breakers set', 'o', 'key api'],
+  ['breakers close', ALL, 'key api:closed'],
+  ['breakers remove', 'o', 'key crm'],
 ];
 
 const OPERATING: readonly CommandRow[] = [

@@ -52,6 +52,25 @@ test('RetryAfter holds its key until an operator releases it', async () => {
   await deferred.cancel();
 });
 
+test('an open circuit breaker is explained everywhere, and can be closed', async () => {
+  expect((await run('breakers set key down --failures 2 --backoff 1h')).stdout).toBe('down  circuit breaker set\n');
+  const options = { keys: ['down:a'], retries: 0, backoffMs: 1 };
+  const tasks = await Promise.all([1, 2].map(() => reeve.submit('down', {}, options)));
+  const message = /^circuit breaker of key down:a is open: next probe in (59|60) min$/;
+  for (const task of tasks) await waitsFor(task, 'breaker_open', message);
+  expect((await run('status')).stdout).toMatch(/breakers +circuit breaker of key down:a is open/);
+  expect(await web.ask('/breakers')).toMatchObject({ breakers: [{ name: 'down', open: [{ name: 'down:a' }] }] });
+  expect(await web.ask('/breakers/key/down/close', {})).toEqual({ kind: 'key', name: 'down', closed: 1 });
+  await eventually(async () => (await reeve.breakers.list())[0]?.open.length === 1, { what: 'it opens again' });
+  expect(await reeve.breakers.remove({ key: 'down' })).toBe(true);
+  for (const task of tasks) expect(await task.finished()).toMatchObject({ outcome: 'failed' });
+});
+
+test.each([{ failures: 0 }, { backoff: '2m', backoffMax: '1m' }, { backoff: 0 }, { backof: '1s' }])(
+  'breakers.set() refuses %j',
+  (options) => expect(reeve.breakers.set({ key: 'a' }, options)).rejects.toMatchObject({ code: 'invalid_argument' }),
+);
+
 test('the rate limit of a queue is explained everywhere, and can be removed over HTTP', async () => {
   expect((await run('queues set mail --rate 1/h')).stdout).toBe('mail  updated: 1/h, burst 1\n');
   await (await reeve.submit('defer', {}, { queue: 'mail' })).result();

@@ -30,7 +30,7 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
   );
   for (const task of tasks.values()) {
     // The passes of this durable handler are not recorded. `checkGraphs` checks its children.
-    if (!['stages', 'checkout', 'repair', 'caller'].includes(readHandler(task) ?? ''))
+    if (!['stages', 'checkout', 'repair', 'caller', 'request', 'request-step'].includes(readHandler(task) ?? ''))
       yield* checkAttempts(task, attempts.get(task.id) ?? []);
   }
   for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {

@@ -1,5 +1,5 @@
 import type { TaskStatus } from '@reeve/sdk';
-import type { Cancellation, DeletionRequest } from '@reeve/tasks';
+import type { Cancellation, DeletionRequest, RetryRecord } from '@reeve/tasks';
 import type { Change, Commit, Violation } from '../history.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
 import { Journals } from './journals.ts';
@@ -206,11 +206,12 @@ export class Ledger {
   #applyRetryRecord(task: Task, { data, commit }: Write): void {
     // A client changes the record to start the next attempt early.
     if (this.sessions.name(commit.session) === 'client') return;
-    const { lastError } = data as { lastError?: TaskStatus['error'] };
+    const { lastError, spares } = data as Pick<RetryRecord, 'lastError' | 'spares'>;
     const run = task.runs.at(-1);
     run?.retryWrites.push({ ...(data as object), commit });
     this.#endAttempt(task, commit, { error: lastError });
-    if (run !== undefined && lastError?.code === 'handler_failed') run.failures += 1;
+    // `checkBreaker` judges the failures under a circuit breaker.
+    if (run !== undefined && lastError?.code === 'handler_failed' && spares === undefined) run.failures += 1;
   }
 
   #beginRun(task: Task, run: { readonly start: Commit; readonly isRetry: boolean }): void {

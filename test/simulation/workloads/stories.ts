@@ -10,6 +10,7 @@ import { checkoutStory, deployStory } from './deployments.ts';
 import { graphStory } from './graph-story.ts';
 import { limitedStepsStory } from './limited-steps.ts';
 import { conversationStory, loopStory } from './loops.ts';
+import { outageStory } from './outage.ts';
 import { releaseStory } from './releases.ts';
 import { repairStory } from './repairs.ts';
 import { resourcesStory, starvationStory } from './resources.ts';
@@ -259,6 +260,8 @@ export const STORIES = {
   'limited-steps': limitedStepsStory,
 
   outbox: outboxStory,
+
+  outage: outageStory,
 } as const;
 
 export type StoryName = keyof typeof STORIES;

@@ -17,6 +17,10 @@ export interface AuditedCommand {
 
 const RETRY = ['fresh', 'from', 'fromRelease', 'keep', 'repeatCaught', 'force', 'includeOnce'];
 const RATE = ['rate', 'burst'];
+const BREAKER: Pick<AuditedCommand, 'kind' | 'describe'> = {
+  kind: 'breaker',
+  describe: ([kind, name]) => ({ names: [name as string], about: { kind } }),
+};
 
 /** Records a digest identity by its user name only, because the rest is a password or its hash. */
 const describeRole: AuditedCommand['describe'] = ([role, identities]) => ({
@@ -73,6 +77,9 @@ export const AUDITED_COMMANDS: ReadonlyMap<string, AuditedCommand> = new Map(
     'weights remove': { action: 'weight.remove', kind: 'tenant' },
     'keys set': { action: 'limit.set', kind: 'limit', options: ['limit', ...RATE] },
     'keys release': { action: 'limit.remove', kind: 'limit' },
+    'breakers set': { action: 'breaker.set', ...BREAKER, options: ['failures', 'backoff', 'backoffMax'] },
+    'breakers close': { action: 'breaker.close', ...BREAKER },
+    'breakers remove': { action: 'breaker.remove', ...BREAKER },
     'hosts drain': { action: 'host.drain', kind: 'host', options: ['for', 'reason'] },
     'hosts resume': { action: 'host.resume', kind: 'host' },
     'fleet apply': { action: 'fleet.apply', kind: 'file' },

@@ -7,6 +7,7 @@ import type { MasterCount, TermSurvey } from '@reeve/master';
  */
 export class TermHealthMetrics {
   readonly #failing: Gauge<'namespace' | 'handler'>;
+  readonly #open: Gauge<'namespace' | 'kind' | 'name'>;
   readonly #progress: Gauge<'namespace'>;
   readonly #lost: Gauge<'namespace' | 'handler'>;
   readonly #skipped: Gauge<'namespace' | 'result'>;
@@ -17,6 +18,9 @@ export class TermHealthMetrics {
     };
     this.#failing = new Gauge(
       named('reeve_handler_failing', '1 for each handler that exceeds its maximum failure rate', 'handler'),
+    );
+    this.#open = new Gauge(
+      named('reeve_breakers_open', 'Open circuit breakers, by handler or key family', 'kind', 'name'),
     );
     this.#progress = new Gauge(
       named(
@@ -38,11 +42,13 @@ export class TermHealthMetrics {
   }
 
   reset(): void {
-    for (const gauge of [this.#failing, this.#progress, this.#lost]) gauge.reset();
+    for (const gauge of [this.#failing, this.#open, this.#progress, this.#lost]) gauge.reset();
   }
 
-  show(namespace: string, { failingHandlers, lostAt, progressAt, now }: TermSurvey): void {
+  show(namespace: string, { failingHandlers, openBreakers, lostAt, progressAt, now }: TermSurvey): void {
     for (const handler of failingHandlers) this.#failing.set({ namespace, handler }, 1);
+    for (const { kind, name } of openBreakers)
+      this.#open.inc({ namespace, kind, name: kind === 'key' ? name.slice(0, name.indexOf(':')) : name });
     for (const [handler, at] of lostAt) this.#lost.set({ namespace, handler }, at / 1_000);
     this.#progress.set({ namespace }, Math.max(0, now - progressAt) / 1_000);
   }

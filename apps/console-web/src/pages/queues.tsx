@@ -4,6 +4,7 @@ import { LimitButton, PauseButton } from '../components/buttons/queue-buttons.ts
 import { RangePicker, useRange, useStatistics } from '../components/charts/statistics.tsx';
 import { buildSummaryColumns, NO_TASKS } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
+import { Breakers } from '../components/panels/breakers.tsx';
 import { LimitedKeys } from '../components/panels/limited-keys.tsx';
 import { RateLimits } from '../components/panels/rate-limits.tsx';
 import { TenantWeights } from '../components/panels/tenants.tsx';
@@ -55,6 +56,7 @@ export function QueuesPage() {
       )}
       <WaitingReasons reasons={now?.reasons ?? []} />
       <RateLimits />
+      <Breakers />
       <LimitedKeys />
       <TenantWeights />
     </>

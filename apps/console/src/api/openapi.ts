@@ -20,6 +20,8 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   '/keys': 'Concurrency key such as customer:42, or family such as customer.',
   '/rates/{kind}': 'One of queue, handler and key.',
   '/rates': 'Queue name, handler name, key such as api:acme, or key family such as api.',
+  '/breakers/{kind}': 'One of handler and key.',
+  '/breakers': 'Handler name, key such as api:acme, or key family such as api.',
   '/people': 'Address, user name or identity, such as ada@example.com or sasl:ada.',
   '/tokens': 'Name of the API key.',
 };

@@ -18,6 +18,7 @@ const DETAILED_REASONS: ReadonlySet<string> = new Set([
   'key_limited',
   'key_rate_limited',
   'key_held',
+  'breaker_open',
   'resources_busy',
   'slots_held_by_parents',
   'limit_held_by_parents',
@@ -26,6 +27,7 @@ const KEY_CAUSES: Partial<Record<WaitingReason['code'], string>> = {
   key_limited: 'a concurrency limit',
   key_rate_limited: 'a rate limit',
   key_held: 'a hold',
+  breaker_open: 'a circuit breaker',
 };
 /** Tasks that have waited less than this are probably about to start. */
 const WAITED_MS = 5_000;

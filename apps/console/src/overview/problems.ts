@@ -59,6 +59,7 @@ export function findProblems(sources: Sources): Problem[] {
     ...strandedTasks(sources),
     ...handedBackTasks(sources),
     ...unstartableTasks(sources),
+    ...openBreakers(sources),
     ...failingHandlers(sources),
     ...failing(sources),
     ...highLatency(sources),
@@ -142,6 +143,7 @@ const INTENTIONAL_REASONS: ReadonlySet<string> = new Set([
   'key_limited',
   'key_rate_limited',
   'key_held',
+  'breaker_open',
 ]);
 
 function strandedTasks({ open = [], cluster }: Sources): readonly Problem[] {
@@ -198,6 +200,15 @@ function summarizeTail<P extends Problem>(
 
 function earliestSince(problems: readonly { readonly since: number }[]): number {
   return problems.reduce((first, { since }) => Math.min(first, since), Number.POSITIVE_INFINITY);
+}
+
+function openBreakers({ cluster }: Sources): readonly Problem[] {
+  const shared = { code: 'breaker_open', severity: 'warning', page: '/queues' } as const;
+  const all = cluster.value.throttles.listOpenBreakers().map(({ kind, name, since }): Problem => {
+    const advice = 'Its tasks wait until a probe succeeds. To start them now, run "reeve breakers close".';
+    return { ...shared, message: `The circuit breaker of ${kind} ${name} is open`, since, advice };
+  });
+  return summarizeTail(all, ({ length }) => ({ ...shared, message: `${length} more circuit breakers are open` }));
 }
 
 function failingHandlers({ cluster }: Sources): readonly Problem[] {

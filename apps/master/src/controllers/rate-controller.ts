@@ -2,7 +2,8 @@ import { type Clock, chunk } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { Decision, RateGate } from '@reeve/scheduler';
 import { type PrimaryStore, ThrottleReader } from '@reeve/task-store';
-import { encodeThrottle, type Layout, type Refusal, throttlePath } from '@reeve/tasks';
+import { type Assignment, encodeThrottle, type Layout, type Refusal, throttlePath } from '@reeve/tasks';
+import type { BreakerController } from './breaker-controller.ts';
 import type { Controller } from './controller.ts';
 import type { HoldController } from './hold-controller.ts';
 
@@ -12,7 +13,9 @@ const DELETES_PER_TURN = 500;
 type Refusals = readonly (Refusal | undefined)[];
 
 /** The assignment of a task, or the grant of a step. */
-type Charged = Pick<Decision, 'charges'>;
+type Charged = Pick<Decision, 'charges'> & { readonly assignment?: MayProbe; readonly record?: MayProbe };
+
+type MayProbe = Pick<Assignment, 'guard'>;
 
 /** Writes assignments, each in one transaction with the operations that `extraParts` returns for it. */
 type WriteAssignments = (extraParts?: (decision: Charged) => readonly TransactionPart[]) => Promise<Refusals>;
@@ -24,12 +27,13 @@ export interface RateControllerOptions {
   readonly clock: Clock;
   readonly gate: RateGate;
   readonly holds: HoldController;
+  readonly breakers: BreakerController;
   readonly permits: { restore(): Promise<void> };
 }
 
 /**
  * Keeps rate limits exact across terms. It stores the usage of slow token buckets together with the assignments that cause
- * it, restores usage, holds and permits at the start of a term, and deletes the records of buckets that are full again.
+ * it, restores usage, holds, circuits and permits at the start of a term, and deletes the records of buckets that are full again.
  */
 export class RateController implements Controller {
   /** The scheduler's periodic pass is often enough. */
@@ -57,6 +61,8 @@ export class RateController implements Controller {
 
   /** Writes assignments with the usage that they cause, and then confirms or refunds their charges. */
   async assign(decisions: readonly Charged[], write: WriteAssignments): Promise<Refusals> {
+    if (decisions.some(({ assignment, record }) => (assignment ?? record)?.guard?.isProbe))
+      await this.#options.breakers.flush();
     if (decisions.every(({ charges }) => charges === undefined)) return write();
     const { gate, clock } = this.#options;
     const isStored = this.#buildRecords(decisions).size > 0;
@@ -102,9 +108,14 @@ export class RateController implements Controller {
   }
 
   async #restore(): Promise<void> {
-    const { gate, holds, permits, clock } = this.#options;
+    const { gate, holds, breakers, permits, clock } = this.#options;
     const reader = this.#reader();
-    const [found, ids] = await Promise.all([reader.readHolds(), reader.listBuckets(), permits.restore()]);
+    const [found, ids] = await Promise.all([
+      reader.readHolds(),
+      reader.listBuckets(),
+      permits.restore(),
+      breakers.restore(reader),
+    ]);
     for (const hold of found) holds.add(hold);
     const usages = await reader.readUsage(ids);
     const now = clock.now();

@@ -35,6 +35,7 @@ import {
 import { AuditController } from '../controllers/audit-controller.ts';
 import { BacklogController } from '../controllers/backlog-controller.ts';
 import { BoundsController } from '../controllers/bounds-controller.ts';
+import { BreakerController, type BreakerControllerOptions } from '../controllers/breaker-controller.ts';
 import { CancellationController } from '../controllers/cancellation-controller.ts';
 import type { BeforeDelete, Controller, EventType } from '../controllers/controller.ts';
 import { CountsController, type CountsControllerOptions } from '../controllers/counts-controller.ts';
@@ -401,7 +402,7 @@ export class MasterSession {
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
     const audit = new AuditController({ ...parts, logger });
-    const { rates, all: limiting } = createLimitControllers({ ...parts, state, limits: this.#limits });
+    const { rates, all: limiting } = createLimitControllers({ ...parts, state, logger, limits: this.#limits });
     const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, rates, clock, logger };
     const batchStore = new BatchStore(parts);
     const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: batchStore, onCount: this.#onCount });
@@ -558,13 +559,18 @@ function createLimitControllers(
   options: Pick<RateControllerOptions, 'client' | 'layout' | 'store' | 'clock'> & {
     readonly state: SchedulerState;
     readonly limits: LimitsFollower;
+    readonly logger: BreakerControllerOptions['logger'];
   },
 ): { readonly rates: RateController; readonly all: readonly Controller[] } {
   const { rates: gate, steps } = options.state;
   const holds = new HoldController({ ...options, gate });
   const permits = new PermitReader({ ...options, steps, catchUp: () => options.limits.catchUp() });
-  const rates = new RateController({ ...options, gate, holds, permits });
-  return { rates, all: [rates, holds, permits, new PermitWriter({ ...options, steps, rates, reader: permits })] };
+  const breakers = new BreakerController({ ...options, gate: options.state.breakers });
+  const rates = new RateController({ ...options, gate, holds, breakers, permits });
+  return {
+    rates,
+    all: [rates, holds, breakers, permits, new PermitWriter({ ...options, steps, rates, reader: permits })],
+  };
 }
 
 function createFamilyControllers(options: RetryControllerOptions): readonly Controller[] {

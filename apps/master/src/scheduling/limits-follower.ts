@@ -7,6 +7,8 @@ import {
   anySettings,
   BACKLOGS,
   type Backlogs,
+  BREAKERS,
+  type BreakerPolicies,
   configPath,
   FAILURE_RATES,
   type FailureRates,
@@ -17,8 +19,10 @@ import {
   HANDLER_PAUSES,
   type KeyLimits,
   LENIENT_SETTINGS,
+  NO_BREAKERS,
   NO_RATE_LIMITS,
   parseBacklogs,
+  parseBreakers,
   parseFailureRates,
   parseHandlerPauses,
   parseRateLimits,
@@ -60,11 +64,12 @@ export interface Limits {
   readonly pausedHandlers: ReadonlySet<string>;
   readonly weights: Weights;
   readonly rates: RateLimits;
+  readonly breakers: BreakerPolicies;
 }
 
 /**
  * Watches the limits in the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>`,
- * `limits/<family>/atOnce`, `weights/<fairness key>`, `backlogs/<queue>`, `failure-rates/<handler>` and `rates`.
+ * `limits/<family>/atOnce`, `weights/<fairness key>`, `backlogs/<queue>`, `failure-rates/<handler>`, `rates` and `breakers`.
  */
 export class LimitsFollower {
   readonly #options: LimitsFollowerOptions;
@@ -75,6 +80,7 @@ export class LimitsFollower {
     pausedHandlers: new Set(),
     weights: new Map(),
     rates: NO_RATE_LIMITS,
+    breakers: NO_BREAKERS,
   };
   #maxBacklogs: Backlogs = new Map();
   #failureRates: FailureRates = new Map();
@@ -112,6 +118,7 @@ export class LimitsFollower {
     this.#follow('limits', familySettings, (keys) => this.#applyKeys(keys));
     this.#follow(WEIGHTS, weightSettings, (weights) => this.#applyWeights(weights));
     this.#follow(RATES, anySettings, (rates) => this.#applyRates(parseRateLimits(rates)));
+    this.#follow(BREAKERS, anySettings, (all) => this.#apply({ ...this.#limits, breakers: parseBreakers(all) }));
     this.#follow(BACKLOGS, anySettings, (backlogs) => this.#applyBacklogs(parseBacklogs(backlogs)));
     this.#follow(FAILURE_RATES, anySettings, (rates) => {
       this.#failureRates = parseFailureRates(rates);

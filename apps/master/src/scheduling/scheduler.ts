@@ -14,6 +14,7 @@ import type {
 import { SubmitLinger, surveyTenants, type TenantSurvey } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import {
+  type BreakerTarget,
   countSlots,
   findFailingHandlers,
   type Layout,
@@ -70,6 +71,7 @@ export interface TermSurvey {
   /** The number of pinned tasks by release. */
   readonly releases: ReadonlyMap<string, number>;
   readonly failingHandlers: readonly string[];
+  readonly openBreakers: readonly BreakerTarget[];
   /** When a task of each handler last ended as `lost`, if that was recent. */
   readonly lostAt: ReadonlyMap<string, number>;
   /** When a worker last finished or suspended a task, or else when the term began. */
@@ -206,6 +208,7 @@ export class Scheduler {
       fleets,
       releases,
       failingHandlers: failing.map(({ handler }) => handler),
+      openBreakers: this.#state.breakers.listOpen(),
       lostAt: new Map(failures.flatMap(({ handler, lostAt }) => (lostAt === undefined ? [] : [[handler, lostAt]]))),
       progressAt: outcomes.progressAt,
       now,
@@ -469,10 +472,14 @@ export class Scheduler {
 }
 
 /** Applies the configured limits and pauses to the scheduler state. */
-export function applyLimits(state: SchedulerState, { queues, keys, pausedHandlers, weights, rates }: Limits): void {
+export function applyLimits(
+  state: SchedulerState,
+  { queues, keys, pausedHandlers, weights, rates, breakers }: Limits,
+): void {
   state.limitQueues(queues);
   state.limitKeys(keys);
   state.pauseHandlers(pausedHandlers);
   state.shares.setWeights(weights);
   state.rates.setLimits(rates);
+  state.breakers.setPolicies(breakers);
 }

@@ -222,7 +222,7 @@ function parseIdentity(identity: string): Acl['id'] {
 const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts|capacity)(?:\/|$)/;
 /** Likewise for deletions, which a user's retry or deletion of a task makes. */
 const OPERATOR_DELETIONS =
-  /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|steps|streams|signals|links|requests)\//;
+  /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|throttles\/breakers|steps|streams|signals|links|requests)\//;
 
 /** The permission that each operation needs, and on which znode. */
 const NEEDS: Readonly<Record<string, { readonly letter: Letter; readonly of: 'itself' | 'its parent' }>> = {

@@ -23,7 +23,7 @@ function open(resumed?: readonly StepWait[]) {
     watch: async (path, onChange) => watchers.set(path, onChange) && stored.get(path),
     create: async (_, permit) => void stored.set(permit.path, { ...permit, version: 0, at: NOW }),
     update: async (permit) => write(permit),
-    delete: async (_, { path, holds: own }) => {
+    delete: async (_, { path, holds: own = [] }) => {
       holds.push(...own);
       stored.delete(path);
     },
@@ -104,7 +104,7 @@ test('PermitServer holds only the named keys of a released step', async () => {
   const { server, acquire, holds, list } = open();
   acquire('one', ['api:acme', 'llm:acme']);
   await settle();
-  server.release(1, { key: 'llm', delayMs: 500 });
+  server.release(1, { hold: { key: 'llm', delayMs: 500 } });
   await settle();
   expect([holds, list()]).toEqual([[{ key: 'llm:acme', until: NOW + 500 }], []]);
 });

@@ -9,6 +9,7 @@ export type { GivenBatch } from './cluster/open-batches.ts';
 export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';
 export type { WorkerView } from './cluster/worker-view.ts';
 export type { FinishedLink } from './durable/cancellations.ts';
+export type { BreakerGate, CircuitChange } from './gates/breaker-gate.ts';
 export type { QueueLimits } from './gates/concurrency-gate.ts';
 export type { RateGate } from './gates/rate-gate.ts';
 export type { Decision } from './placement/decision.ts';

@@ -17,6 +17,7 @@ import { Deadlines } from './deadlines.ts';
 import { Cancellations } from './durable/cancellations.ts';
 import { FamilyRequests } from './durable/family-requests.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
+import type { BreakerGate } from './gates/breaker-gate.ts';
 import type { QueueLimits } from './gates/concurrency-gate.ts';
 import { Gates } from './gates/gates.ts';
 import type { RateGate } from './gates/rate-gate.ts';
@@ -190,6 +191,10 @@ export class SchedulerState implements ClusterStateListener {
     return this.#gates.rates;
   }
 
+  get breakers(): BreakerGate {
+    return this.#gates.breakers;
+  }
+
   get shares(): FairShares {
     return this.#backlog.shares;
   }
@@ -242,6 +247,7 @@ export class SchedulerState implements ClusterStateListener {
 
   /** Handles a rejected assignment; see `WaitingTasks.release`. */
   release(taskId: TaskId, refusal: Refusal, until: number): void {
+    this.#gates.breakers.endTrial(taskId, 'unfinished');
     this.#waiting.release(taskId, refusal, until);
   }
 
@@ -292,6 +298,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#repairs.sweep();
     this.#backlog.sweep();
     this.#workerLoads.sweep();
+    this.#gates.breakers.sweep();
   }
 
   /** Returns the tasks seen with two assignments since the last call, which violates invariant I3. */
@@ -303,6 +310,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#preloaded.delete(view);
     this.census.taskChanged(view, before);
     this.outcomes.taskChanged(view, before, this.#clock.now);
+    this.#gates.breakers.taskChanged(view, before);
     this.expiringTasks.taskChanged(view, before);
     this.#repairs.mark(view);
     this.#waiting.suspended.taskChanged(view);

@@ -35,6 +35,13 @@ export { explainStranded } from './query/releases.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
 export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from './query/waiting-facts.ts';
 export {
+  checkBreakerPolicy,
+  checkBreakerTarget,
+  closeBreaker,
+  removeBreaker,
+  setBreaker,
+} from './rates/breaker-settings.ts';
+export {
   checkRate,
   checkRateTarget,
   listRateLimits,

@@ -68,6 +68,8 @@ export type { ReleaseSummary } from './query/releases.ts';
 export type { SlotShare } from './query/slot-shares.ts';
 export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from './query/task-filter.ts';
 export type { ListOptions, PageOptions, TaskPage, TaskSummary } from './query/task-list.ts';
+export type { Breaker } from './rates/breaker-settings.ts';
+export type { BreakerOptions, BreakerSubject, Breakers, SetBreakerOptions } from './rates/breakers.ts';
 export type { RateLimit } from './rates/rate-settings.ts';
 export type { RateOptions, RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
 export * from './reeve.ts';

@@ -34,6 +34,7 @@ import { OverviewReader } from './query/overview-reader.ts';
 import { listReleases, type ReleaseSummary } from './query/releases.ts';
 import { FILTER_FIELDS, toIndexFilter } from './query/task-filter.ts';
 import type { ListOptions, TaskPage } from './query/task-list.ts';
+import { Breakers } from './rates/breakers.ts';
 import { Rates } from './rates/rates.ts';
 import { FinalStatuses } from './results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
@@ -115,6 +116,8 @@ export class Reeve {
   readonly schedules: Schedules;
   /** Manages the rate limits of queues, handlers and keys. */
   readonly rates: Rates;
+  /** Manages the circuit breakers of handlers and keys. */
+  readonly breakers: Breakers;
   /** Manages the concurrency limits of keys. */
   readonly keys: Keys;
   /** Submits and inspects workflows: tasks with dependencies between them. */
@@ -145,6 +148,7 @@ export class Reeve {
     this.#submitter = new Submitter(connection, layout, () => currentTask(ownTask));
     this.schedules = new Schedules(connection, layout);
     this.rates = new Rates(connection, layout);
+    this.breakers = new Breakers(connection, layout);
     this.keys = new Keys(connection, layout);
     this.workflows = new Workflows({
       connection,

@@ -48,7 +48,7 @@ export * from './namespace-store.ts';
 export { OnceStore } from './once-store.ts';
 export { readOpenWaits } from './open-waits.ts';
 export * from './outbox-states.ts';
-export { PermitStore, type StoredPermit } from './permit-store.ts';
+export { type PermitEnd, PermitStore, type StoredPermit } from './permit-store.ts';
 export * from './primary-store.ts';
 export { readJournal, readJournalZnodes } from './read-journal.ts';
 export { readOutlines, readPages, sampleOutlines } from './read-pages.ts';

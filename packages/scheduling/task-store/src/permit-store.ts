@@ -1,6 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
+  type Completion,
   decodePermit,
   encodePermit,
   findValue,
@@ -21,6 +22,9 @@ interface StepSlot {
   readonly taskId: TaskId;
   readonly key: string;
 }
+
+/** What the try of a step reports to the primary. */
+export type PermitEnd = Pick<Completion, 'holds' | 'marks'>;
 
 /** A permit and its znode. */
 export interface StoredPermit {
@@ -95,9 +99,9 @@ export class PermitStore {
     await writeOne(this.#client, [{ op: 'setData', path, data: encodePermit(record), version }]);
   }
 
-  /** Deletes a permit. The holds are written first, so that no other step gets the room that it frees. */
-  async delete(taskId: TaskId, { path, holds }: { path: string; holds: readonly KeyHold[] }): Promise<void> {
-    if (holds.length > 0) await this.hold(taskId, holds);
+  /** Deletes a permit. The holds and marks are written first, so that no other step gets the room that it frees. */
+  async delete(taskId: TaskId, { path, ...left }: PermitEnd & { readonly path: string }): Promise<void> {
+    await writeHolds(this.#client, { layout: this.#layout, completions: [{ taskId, ...left }] });
     await writeOne(this.#client, [{ op: 'delete', path }]);
   }
 

@@ -1,10 +1,18 @@
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
 import {
+  type BreakerTarget,
   bucketOfName,
   buckets,
+  decodeOpenRecord,
   decodeThrottle,
   type KeyHold,
   type Layout,
+  type OpenBreaker,
+  openBreakerPath,
+  openBreakersPath,
+  parseBreakerMark,
+  parseBucketId,
   parseHoldName,
   type RateUsage,
   throttlePath,
@@ -30,7 +38,17 @@ export async function releaseHolds(
   await writeMulti(client, { items: holds, toParts: ({ path }) => [{ op: 'delete', path }] }, options);
 }
 
-/** Reads the holds of keys and the stored usage of rate limits. */
+/** Closes open circuits. The primary follows. */
+export async function closeBreakers(
+  client: Coordination,
+  { layout, targets }: { readonly layout: Layout; readonly targets: readonly BreakerTarget[] },
+  options?: RequestOptions,
+): Promise<void> {
+  const items = targets.map((target) => openBreakerPath(layout, target));
+  await writeMulti(client, { items, toParts: (path) => [{ op: 'delete', path }] }, options);
+}
+
+/** Reads the holds of keys, the open circuit breakers and the stored usage of rate limits. */
 export class ThrottleReader {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -49,6 +67,27 @@ export class ThrottleReader {
       const hold = parseHoldName(name);
       return hold === undefined || keys?.has(hold.key) === false ? [] : [{ ...hold, path: `${folder}/${name}` }];
     });
+  }
+
+  /** Lists the paths of the marks for circuit breakers. */
+  async listMarks(): Promise<readonly string[]> {
+    const all = await this.#list(this.#layout.holds, buckets);
+    return all
+      .filter(({ name }) => parseBreakerMark(name) !== undefined)
+      .map(({ folder, name }) => `${folder}/${name}`);
+  }
+
+  /** Reads the open circuits, sorted by kind and name. */
+  async readOpenBreakers(): Promise<readonly OpenBreaker[]> {
+    const folder = openBreakersPath(this.#layout);
+    const names = await this.#client.getChildren(folder, this.#options).catch(ignoreCodes('no_node'));
+    const targets = (names ?? []).toSorted().flatMap((name) => parseBucketId(unescapeName(name)) ?? []);
+    const results = await this.#readData(targets.map((target) => openBreakerPath(this.#layout, target)));
+    return results.flatMap((result, at) =>
+      'data' in result
+        ? [{ ...(targets[at] as BreakerTarget), ...decodeOpenRecord(result.data, result.stat.ctime) }]
+        : [],
+    );
   }
 
   /** Lists the ids of the token buckets that have a record. */

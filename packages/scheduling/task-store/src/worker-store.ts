@@ -400,7 +400,7 @@ export class WorkerStore {
    * rejection, repeat only the completions that `areOpen` confirms: the paths may name a later attempt by then.
    */
   async finish(completions: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
-    if (completions.some(({ holds }) => holds !== undefined))
+    if (completions.some(({ holds, marks }) => holds !== undefined || marks !== undefined))
       await writeHolds(this.#client, { layout: this.#layout, completions }, options);
     const owned = completions.map((completion) => ({ completion, workerId: this.workerId }));
     const write = { layout: this.#layout, completions: owned, successMark: this.#successMark };

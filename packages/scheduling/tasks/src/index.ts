@@ -10,7 +10,7 @@ export * from './durable/signal-steps.ts';
 export * from './durable/waits.ts';
 export * from './explain/blob-wait.ts';
 export * from './explain/explain.ts';
-export type { Throttle } from './explain/throttle-reason.ts';
+export { describeOpenBreaker, type Throttle } from './explain/throttle-reason.ts';
 export * from './families/family-entry.ts';
 export * from './families/family-record.ts';
 export * from './families/family-request.ts';
@@ -38,6 +38,8 @@ export {
 export * from './lifecycle/retry.ts';
 export * from './lifecycle/workflow-handler.ts';
 export * from './limits/backlogs.ts';
+export * from './limits/breaker-guard.ts';
+export * from './limits/breakers.ts';
 export * from './limits/fairness.ts';
 export * from './limits/handler-pauses.ts';
 export * from './limits/kept-keys.ts';

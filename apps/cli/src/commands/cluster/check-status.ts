@@ -169,7 +169,7 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
  * suitable worker, or a setting of Apache ZooKeeper will hurt.
  */
 export function checkOverview(
-  { primary, workers, reasons, lostWorkers = [], failingHandlers = [], namespaces }: Overview,
+  { primary, workers, reasons, lostWorkers = [], failingHandlers = [], openBreakers = [], namespaces }: Overview,
   ensemble?: EnsembleView,
   {
     history,
@@ -196,6 +196,7 @@ export function checkOverview(
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
     ...failingHandlers.map(({ message }) => message),
+    ...openBreakers.map(({ kind, name }) => `circuit breaker of ${kind} ${name} is open`),
     ...blobProblems.map(({ message }) => message),
     ...(history === undefined ? [] : listHistoryProblems(history)),
     ...(missingStandby === undefined ? [] : [missingStandby]),

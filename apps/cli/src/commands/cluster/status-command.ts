@@ -130,6 +130,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['problem', failing],
       ['ensemble', overview.coordinatorProblems?.join('\n')],
       ['failing', truncateLines(overview.failingHandlers?.map(({ message }) => message) ?? [], 'handlers')],
+      ['breakers', truncateLines(overview.openBreakers?.map(({ message }) => message) ?? [], 'breakers')],
       ['history', overview.missingStandby],
       ['version', truncateLines(overview.otherProcesses ?? [], 'processes')],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],

@@ -11,6 +11,7 @@ const BLOCKERS: Readonly<Record<string, string>> = {
   handler_rate_limited: 'Rate limited',
   key_rate_limited: 'Rate limited',
   key_held: 'On hold',
+  breaker_open: 'Breaker open',
   handler_paused: 'Handler paused',
 };
 

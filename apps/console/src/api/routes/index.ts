@@ -1,6 +1,7 @@
 import { TURN_ROUTES } from '../../remote-workers/turn-routes.ts';
 import type { ApiRoute } from '../route.ts';
 import { AUDIT_ROUTE } from './audit.ts';
+import { BREAKER_ROUTES } from './breakers.ts';
 import { CHANGE_ROUTES } from './bulk-change.ts';
 import { CLUSTER_ROUTES } from './cluster.ts';
 import { KEY_ROUTES } from './concurrency-keys.ts';
@@ -31,6 +32,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...QUEUE_ROUTES,
   ...KEY_ROUTES,
   ...RATE_ROUTES,
+  ...BREAKER_ROUTES,
   ...HANDLER_ROUTES,
   ...WEIGHT_ROUTES,
   ...HOST_ROUTES,

@@ -20,6 +20,7 @@ from .._http.target import parse_target
 from .._http.transport import TIMEOUT_SECONDS, Request, Transport
 from .._ids import parse_task_id
 from .._options import SingleRunOptions, TaskOptions, without_none
+from .breakers import AsyncBreakers, Breakers
 from .requests import Signal, TaskRequest
 from .schedule_calls import ScheduleCalls
 from .schedules import AsyncSchedules, Schedules
@@ -56,6 +57,7 @@ class Reeve:
         target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
         self._transport = Transport(target, BlockingIo(), to_seconds(timeout, "timeout"), open_keyring(encryption))
         self._groups = SubmitGroups(self._transport)
+        self.breakers: Breakers = Breakers(self._transport)
         self.schedules: Schedules = Schedules(ScheduleCalls(self._transport))
 
     @overload
@@ -155,6 +157,7 @@ class AsyncReeve:
         target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
         self._transport = LimitedTransport(target, to_seconds(timeout, "timeout"), open_keyring(encryption))
         self._groups = SubmitGroups(self._transport)
+        self.breakers: AsyncBreakers = AsyncBreakers(self._transport)
         self.schedules: AsyncSchedules = AsyncSchedules(ScheduleCalls(self._transport))
 
     @overload

@@ -7,6 +7,7 @@ import type {
   Journal,
   JournalAuthor,
   LoadedJournal,
+  Permit,
   Permits,
   WaitConditions,
 } from '../durable/journal.ts';
@@ -39,8 +40,8 @@ export class DurableClient implements Journal {
       const id = this.#permits;
       return {
         id,
-        granted: this.#call({ do: 'acquire', id, ...limits }) as Promise<number | undefined>,
-        release: (hold) => void this.#options.ask({ do: 'release', id, hold }),
+        granted: this.#call({ do: 'acquire', id, ...limits }) as Permit['granted'],
+        release: (report) => void this.#options.ask({ do: 'release', id, report }),
       };
     },
     pause: (waiting) =>

@@ -1,6 +1,14 @@
 import type { StepOptions } from '@reeve/sdk/handlers';
 import type { JournalEntry, RunningStep, StepWait, WaitTerms } from '@reeve/tasks';
-import type { CleanUpStep, JournalAuthor, LoadedJournal, StepHold, WaitConditions } from '../durable/journal.ts';
+import type {
+  CleanUpStep,
+  JournalAuthor,
+  LoadedJournal,
+  StepGrant,
+  StepHold,
+  StepReport,
+  WaitConditions,
+} from '../durable/journal.ts';
 
 /** A durable attempt's request to its worker. Plain data, because it may cross a process boundary. */
 export type DurableRequest =
@@ -14,7 +22,7 @@ export type DurableRequest =
   | { readonly do: 'stop_wait'; readonly id: number }
   /** Answered when the step may be tried, with the value of `Permit.granted`. `id` numbers the permits of the attempt. */
   | ({ readonly do: 'acquire'; readonly id: number; readonly step: string } & Pick<StepOptions, 'keys' | 'cost'>)
-  | { readonly do: 'release'; readonly id: number; readonly hold?: StepHold | undefined }
+  | { readonly do: 'release'; readonly id: number; readonly report?: StepReport | undefined }
   /** See `Permits`. */
   | { readonly do: 'pause_permits'; readonly ids: readonly number[] }
   | { readonly do: 'resume_permits' }
@@ -35,7 +43,10 @@ export interface LoadAnswer extends LoadedJournal {
 
 /** `taken`: the attempt no longer owns the task. `unreadable`: the stored journal is invalid. */
 export type DurableAnswer =
-  | { readonly kind: 'done'; readonly value?: number | LoadAnswer | JournalEntry | readonly StepWait[] | undefined }
+  | {
+      readonly kind: 'done';
+      readonly value?: number | StepGrant | LoadAnswer | JournalEntry | readonly StepWait[] | undefined;
+    }
   | { readonly kind: 'taken' }
   /** The blob store is unavailable, so the journal cannot be loaded now, or the payload recorded. Or a key is missing. */
   | { readonly kind: 'suspend'; readonly until: number; readonly missingKeyId?: string }

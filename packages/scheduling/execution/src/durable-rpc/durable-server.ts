@@ -105,7 +105,7 @@ export class DurableServer {
         this.#permits ??= new PermitServer(this.#options.toPermitOptions());
         return this.#permits.acquire(request);
       case 'release':
-        this.#permits?.release(request.id, request.hold);
+        this.#permits?.release(request.id, request.report);
         return Promise.resolve(DONE);
       case 'pause_permits':
         return Promise.resolve(this.#permits?.pause(request.ids)).then((value) => ({ kind: 'done', value }));

@@ -1,7 +1,7 @@
 import { type Clock, codeOf, type Deferred, deferred, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import type { PermitStore } from '@reeve/task-store';
-import type { KeyHold, StepWait, TaskId } from '@reeve/tasks';
+import type { PermitEnd, PermitStore } from '@reeve/task-store';
+import type { Guard, StepWait, TaskId } from '@reeve/tasks';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { Lateness } from '../session/lateness.ts';
 
@@ -26,11 +26,13 @@ type Goal = 'waiting' | 'paused' | 'released' | 'left';
 export class PermitRequest {
   readonly wait: StepWait;
   isGranted = false;
+  /** Set with the grant if a circuit breaker applies. */
+  guard: Guard | undefined;
   readonly #options: PermitRequestOptions;
   readonly #path: string;
-  readonly #onGrant: () => void;
+  readonly #onGrant: (guard: Guard | undefined) => void;
   #goal: Goal;
-  #holds: readonly KeyHold[] = [];
+  #end: PermitEnd = {};
   #mayExist = false;
   #changed = deferred<void>();
   /** Resolves when the znode is known to be paused, missing or granted. */
@@ -38,7 +40,7 @@ export class PermitRequest {
 
   constructor(
     options: PermitRequestOptions,
-    request: { path: string; wait: StepWait; goal: 'waiting' | 'paused'; onGrant: () => void },
+    request: { path: string; wait: StepWait; goal: 'waiting' | 'paused'; onGrant: (guard: Guard | undefined) => void },
   ) {
     this.#options = options;
     this.#path = request.path;
@@ -65,8 +67,8 @@ export class PermitRequest {
     this.#setGoal('waiting');
   }
 
-  release(holds: readonly KeyHold[] = []): void {
-    this.#holds = holds;
+  release(end: PermitEnd = {}): void {
+    this.#end = end;
     const isPaused = this.#goal === 'paused' && this.#settled === undefined && !this.isGranted;
     this.#setGoal(isPaused ? 'left' : 'released');
     this.#settle();
@@ -95,7 +97,7 @@ export class PermitRequest {
       await changed.promise;
     }
     if (this.#goal === 'released' && this.#mayExist && !sessionOver.aborted)
-      await store.delete(taskId, { path: this.#path, holds: this.#holds });
+      await store.delete(taskId, { path: this.#path, ...this.#end });
   }
 
   /** Makes the next write towards `state`. Returns false if none is needed. */
@@ -120,7 +122,8 @@ export class PermitRequest {
       return true;
     }
     this.isGranted = true;
-    this.#onGrant();
+    this.guard = found.record.guard;
+    this.#onGrant(this.guard);
     return false;
   }
 }

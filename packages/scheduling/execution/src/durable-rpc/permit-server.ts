@@ -7,9 +7,11 @@ import {
   type Layout,
   type StepLimits,
   type StepWait,
+  toMarkPaths,
+  toTrialId,
 } from '@reeve/tasks';
 import { toStepLimits } from '../durable/arguments.ts';
-import type { StepHold } from '../durable/journal.ts';
+import type { StepGrant, StepHold, StepReport } from '../durable/journal.ts';
 import { MisuseError } from '../durable/misuse-error.ts';
 import { retryBackoff } from '../retry-backoff.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
@@ -72,13 +74,15 @@ export class PermitServer {
     }
   }
 
-  release(id: number, hold?: StepHold): void {
+  release(id: number, { hold, end }: StepReport = {}): void {
     const ticket = this.#tickets.get(id);
     if (ticket === undefined) return;
     this.#tickets.delete(id);
     const holds = hold === undefined ? [] : this.#toHolds(hold, ticket.limits.keys);
     for (const { key } of holds) this.heldKeys.add(key);
-    ticket.request?.release(holds);
+    const guard = ticket.request?.guard;
+    const marks = guard && end ? toMarkPaths(guard, toTrialId(this.#options.taskId, ticket.limits.step), end) : [];
+    ticket.request?.release({ holds, marks });
     ticket.answer.resolve({ kind: 'taken' });
     if (ticket.request?.isGranted === false) this.#fillLines();
   }
@@ -155,8 +159,9 @@ export class PermitServer {
       path: layout.permit(taskId, `${fence}-${this.#resets}-${id}`),
       wait: { ...limits, since },
       goal: this.#isPaused ? 'paused' : 'waiting',
-      onGrant: () => {
-        answer.resolve({ kind: 'done', ...(earlier !== undefined && { value: earlier }) });
+      onGrant: (guard) => {
+        const value: StepGrant | undefined = (earlier ?? guard) === undefined ? undefined : { since: earlier, guard };
+        answer.resolve({ kind: 'done', ...(value && { value }) });
         this.#fillLines();
       },
     });

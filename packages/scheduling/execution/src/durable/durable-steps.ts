@@ -5,8 +5,8 @@ import { onAbort } from '@reeve/base/signals';
 import type { ValueCodec } from '@reeve/base/values';
 import { type StepContext, StepFailedError, type StepOptions, type UndoContext } from '@reeve/sdk/handlers';
 import { quoteValue } from '@reeve/sdk/in-handler';
-import type { JournalEntry, RetryPolicy, StepTry, TaskError, TaskId } from '@reeve/tasks';
-import { describeStep, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
+import type { Guard, JournalEntry, RetryPolicy, StepTry, TaskError, TaskId, TrialEnd } from '@reeve/tasks';
+import { addFailure, describeStep, isCountedFailure, toUndoName, WAIT_MS_MAX } from '@reeve/tasks/journal';
 import { DEFERRAL_MS_MAX, limitDeferral, toBackoff } from '@reeve/tasks/retry';
 import { asksForDelay, toDeferral, toFailure, toHandlerFailure } from '../attempt/attempt-result.ts';
 import type { RunMessage } from '../attempt/messages.ts';
@@ -61,6 +61,8 @@ interface Step {
   readonly isAnnounced: boolean;
   /** How long the next try has waited for its limits. */
   readonly waitedMs?: number;
+  /** The circuit breakers of the next try. */
+  readonly guard?: Guard | undefined;
 }
 
 /** The `undo` option of a step, and the policy that it shares with that step. */
@@ -281,13 +283,15 @@ export class DurableSteps {
     const run = async (context: StepContext) => {
       hasBegun = true;
       let hold: StepHold | undefined;
+      let end: TrialEnd | undefined = 'passed';
       try {
         return await step.run(context);
       } catch (error) {
         hold = this.#findHold(error);
+        end = isCountedFailure(toHandlerFailure(error)) ? 'failed' : undefined;
         throw error;
       } finally {
-        permit.release(hold);
+        permit.release({ hold, end: wait.guard && toTrialEnd(end, context.signal) });
       }
     };
     const advance = () => this.#advanceInSlot({ ...step, ...wait, run }, { entry, stop });
@@ -493,8 +497,9 @@ export class DurableSteps {
     const error = { code: 'step_failed', message, ...trace, cause: latest.error };
     const failedTries = addFailedTry(entry, latest, replay.entries.all);
     const result = entry.value !== undefined && { value: entry.value };
-    const tried = { ...toIdentity(entry), ...result, error, failures, failedTries };
-    if (failure.retry === 'never' || failures >= policy.attemptsMax) {
+    const spares = step.guard && isCountedFailure(failure) ? addFailure(step.guard, entry.spares, now) : entry.spares;
+    const tried = { ...toIdentity(entry), ...result, error, failures, failedTries, ...(spares && { spares }) };
+    if (failure.retry === 'never' || failures - (spares?.used ?? 0) >= policy.attemptsMax) {
       const errorProperties = readErrorProperties(thrown);
       return this.#recordFinal({
         ...tried,
@@ -508,6 +513,12 @@ export class DurableSteps {
     if (failure.holdKey !== undefined) this.#defer(new AttemptError(toDeferral(failure)), thrown);
     return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
+}
+
+/** What a try that was told to stop has returned or thrown says nothing about its service. A timeout does. */
+function toTrialEnd(end: TrialEnd | undefined, signal: AbortSignal): TrialEnd | undefined {
+  if (!signal.aborted) return end;
+  return (signal.reason as DOMException).name === 'TimeoutError' ? 'failed' : undefined;
 }
 
 /** A cancellation also leaves an entry for a step that has not begun. */

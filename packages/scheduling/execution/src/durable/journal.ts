@@ -1,4 +1,4 @@
-import type { JournalEntry, RetryPolicy, RunningStep, WaitTerms, WakeConditions } from '@reeve/tasks';
+import type { Guard, JournalEntry, RetryPolicy, RunningStep, TrialEnd, WaitTerms, WakeConditions } from '@reeve/tasks';
 import type { CodeStamp, StepLimits, StepWait } from '@reeve/tasks/journal';
 
 /** The state of a durable task at the start of an attempt. */
@@ -38,13 +38,26 @@ export interface StepHold {
   readonly delayMs: number;
 }
 
+/** How the try of a step affects others with its keys. */
+export interface StepReport {
+  readonly hold?: StepHold | undefined;
+  /** For its circuit breakers. */
+  readonly end?: TrialEnd | undefined;
+}
+
+export interface StepGrant {
+  /** The start of its wait, if that was before a suspension. */
+  readonly since?: number | undefined;
+  readonly guard?: Guard | undefined;
+}
+
 /** The right to try a step once. */
 export interface Permit {
   readonly id: number;
-  /** Resolves when the try may start: to the start of its wait, if that was before a suspension. Rejects with a `MisuseError`. */
-  readonly granted: Promise<number | undefined>;
+  /** Resolves when the try may start. Rejects with a `MisuseError`. */
+  readonly granted: Promise<StepGrant | undefined>;
   /** Frees its room, or ends its wait. */
-  release(hold?: StepHold): void;
+  release(report?: StepReport): void;
 }
 
 /** Admits the steps that have keys. All permits end with the attempt. */

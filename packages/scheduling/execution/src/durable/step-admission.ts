@@ -1,5 +1,6 @@
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
+import type { Guard } from '@reeve/tasks';
 import type { StepLimits, StepWait } from '@reeve/tasks/journal';
 import type { Journal, Permit } from './journal.ts';
 import type { Suspender } from './suspender.ts';
@@ -11,6 +12,7 @@ const UNLIMITED: Permit = { id: 0, granted: Promise.resolve(undefined), release:
 
 export interface Admitted {
   readonly permit: Permit;
+  readonly guard: Guard | undefined;
   /** Includes the time for which the task was suspended. Absent for a brief wait. */
   readonly waitedMs?: number;
 }
@@ -48,9 +50,9 @@ export class StepAdmission {
       permit.release();
       return undefined;
     }
-    const since = (await permit.granted) ?? askedAt;
+    const { since = askedAt, guard } = (await permit.granted) ?? {};
     const waitedMs = Math.round(journal.now() - since);
-    return { permit, ...(waitedMs >= BRIEF_WAIT_MS && { waitedMs }) };
+    return { permit, guard, ...(waitedMs >= BRIEF_WAIT_MS && { waitedMs }) };
   }
 
   /** See `Permits`. */

@@ -9,6 +9,7 @@ import {
   hasBegun,
   isCancellation,
   isFirstAttempt,
+  isSpare,
   isWorkflow as isWorkflowWork,
   LOG_BYTES_MAX,
   type PastAttempt,
@@ -122,7 +123,7 @@ interface Delivery extends Receiver {
 }
 
 function toAttemptSpec(
-  { taskId, spec, batch, checkpoint, progress, resumed, hasStreams, hasJournal }: AssignedTask,
+  { taskId, spec, batch, checkpoint, progress, resumed, hasStreams, hasJournal, retry: earlier }: AssignedTask,
   delivery: Delivery,
 ): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
@@ -154,7 +155,7 @@ function toAttemptSpec(
     retainMs: spec.value.retainMs,
     isChild: spec.value.parent === undefined ? undefined : true,
     pinnedTo: spec.value.pinnedTo,
-    retriesLeft: retriesLeft(assignment, retry),
+    retriesLeft: retriesLeft(assignment, retry) + (isSpare(assignment.guard, earlier?.spares) ? 1 : 0),
     deferrals: progress?.deferrals || undefined,
     resumptions: resumed?.resumptions,
     redriven: runNumber(spec.version, spec.value),
@@ -181,6 +182,7 @@ export function toAttempt(
     batch,
     output,
     attemptSpec,
+    retryRecord,
   }: ActiveAssignment,
   result: AttemptResult,
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
@@ -205,6 +207,7 @@ export function toAttempt(
     startedAt,
     batch,
     deferrals,
+    spares: retryRecord?.spares,
     keys,
     keepOrder,
     keptKeys,

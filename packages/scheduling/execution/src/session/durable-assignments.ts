@@ -171,6 +171,7 @@ export class DurableAssignments {
       workerId,
       assignment,
       deferrals: attemptSpec?.deferrals,
+      spares: active.retryRecord?.spares,
       ...this.describe(active, result),
     };
     return completeAttempt(attempt, result, { now, policy, random: Math.random }).kind === 'final';

@@ -4,6 +4,7 @@ import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 import { PendingStep } from '../steps/pending-step.ts';
 import { BlockedTasks } from './blocked-tasks.ts';
+import { BreakerGate } from './breaker-gate.ts';
 import { ConcurrencyGate } from './concurrency-gate.ts';
 import { type Allowance, type Gate, isBlocking, type KeyBlock, NONE } from './gate.ts';
 import { PauseGate } from './pause-gate.ts';
@@ -29,6 +30,7 @@ export interface GatesOptions {
 export class Gates {
   readonly blocked: BlockedTasks;
   readonly pauses: PauseGate;
+  readonly breakers: BreakerGate;
   readonly serial: SerialGate;
   readonly concurrency: ConcurrencyGate;
   readonly rates: RateGate;
@@ -47,6 +49,7 @@ export class Gates {
     const blocked = new BlockedTasks(isRunnable);
     this.blocked = blocked;
     this.pauses = new PauseGate(blocked);
+    this.breakers = new BreakerGate(blocked, findView);
     const reservations = new Reservations({
       blocked,
       dependsOn: (task, other) => listHolders(other).some((id) => this.concurrency.holdsBack(id, task)),
@@ -56,7 +59,7 @@ export class Gates {
     this.concurrency = new ConcurrencyGate({ blocked, reservations, findView });
     this.serial = new SerialGate(blocked, this.concurrency, (taskId) => findView(taskId)?.pending);
     this.rates = new RateGate({ blocked, reservations, now });
-    this.#all = [this.pauses, this.serial, this.concurrency, this.rates];
+    this.#all = [this.pauses, this.breakers, this.serial, this.concurrency, this.rates];
   }
 
   /** When a blocked task may be able to start. */
@@ -95,13 +98,18 @@ export class Gates {
   }
 
   findKeyBlock(task: PendingTask): KeyBlock | undefined {
-    if (task.keys.length === 0) return undefined;
-    for (const gate of this.#all) {
+    for (const gate of task.keys.length === 0 ? NONE : this.#all) {
       let allowance: Allowance | undefined;
       for (const key of task.keys) allowance = pickLongerBlock(allowance, gate.ofKey?.(task, key));
       if (allowance !== undefined) return { gate, allowance };
     }
-    return undefined;
+    return this.breakers.findYield(task);
+  }
+
+  /** Whether a hold or an open circuit breaker keeps a task from starting with a key. */
+  isHeld(task: PendingTask, key: string): boolean {
+    const breaker = this.breakers.ofKey(task, key);
+    return this.rates.isHeld(key) || (breaker !== undefined && isBlocking(breaker));
   }
 
   /** Has a ready queue wait for the result of `findQueueBlock`. */

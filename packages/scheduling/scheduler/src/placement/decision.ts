@@ -1,4 +1,4 @@
-import { type Assignment, findNewPin, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import { type Assignment, findNewPin, type Guard, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import { type Charge, toStartWithinMs } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
@@ -47,6 +47,13 @@ function withAnnouncement(assignment: Assignment): Assignment {
 /** The worker has to know that the end of the attempt frees a limit, which a batch cannot record. */
 export function withQueueLimit({ batch: _, ...single }: Decision): Decision {
   return { ...single, assignment: { ...single.assignment, isQueueLimited: true } };
+}
+
+/** The worker has to know of a circuit breaker, which a batch cannot record. */
+export function withGuard(decision: Decision, guard: Guard | undefined): Decision {
+  if (guard === undefined) return decision;
+  const { batch: _, ...single } = decision;
+  return { ...single, assignment: { ...single.assignment, guard } };
 }
 
 /** A charged task gets an assignment of its own, because the usage of its buckets is written with it. */

@@ -8,7 +8,7 @@ import type { Gates } from '../gates/gates.ts';
 import type { Turn } from '../gates/reservations.ts';
 import type { LimitedSteps } from '../steps/limited-steps.ts';
 import { PendingStep } from '../steps/pending-step.ts';
-import { type Decision, toDecision, withQueueLimit } from './decision.ts';
+import { type Decision, toDecision, withGuard, withQueueLimit } from './decision.ts';
 import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
 import { fitsPrefetch, type PrefetchLimits } from './prefetch.ts';
@@ -229,12 +229,13 @@ class Placement {
   /**
    * While tenants compete, their tasks are not prefetched. Queued tasks would count towards a share without holding a
    * slot, and the tenant with the longer tasks would get most of the slots. Nor are rate-limited tasks, which could
-   * then start in a bunch.
+   * then start in a bunch, and those that could start after their circuit breaker has opened.
    */
   #findPrefetch(requirements: TaskRequirements, { tenant }: PendingTask): TaskRequirements['prefetch'] {
     if (requirements.prefetch !== 'allowed') return requirements.prefetch;
     const isContested = this.#hasContest && this.#soleAccounts.get((tenant as Tenant).account.pool) === undefined;
-    return isContested || this.#input.gates.rates.isLimited(requirements) ? 'never' : 'allowed';
+    const { rates, breakers } = this.#input.gates;
+    return isContested || rates.isLimited(requirements) || breakers.isGuarded(requirements) ? 'never' : 'allowed';
   }
 
   #awaitWorker(readyQueue: ReadyQueue, head: PendingTask): void {
@@ -276,7 +277,7 @@ class Placement {
     load.reserve();
     shares.serve(task);
     const isQueueLimited = gates.concurrency.isQueueLimited(readyQueue.requirements);
-    const decision = toDecision(task, load, gates.take(task));
+    const decision = withGuard(toDecision(task, load, gates.take(task)), gates.breakers.guard([task]));
     this.#decisions.push(isQueueLimited ? withQueueLimit(decision) : decision);
   }
 }

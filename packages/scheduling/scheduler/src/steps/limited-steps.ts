@@ -3,6 +3,7 @@ import { costOfKey, type StepWait, type TaskId } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { awaitsCancellation, type TaskView } from '../cluster/task-view.ts';
+import { toTrialIdOf } from '../gates/breaker-gate.ts';
 import { NONE } from '../gates/gate.ts';
 import { type Charge, toStartWithinMs } from '../gates/token-buckets.ts';
 import { PendingStep, type Permit } from './pending-step.ts';
@@ -89,6 +90,7 @@ export class LimitedSteps {
   permitDeleted(path: string): void {
     const step = this.#byPath.get(path);
     if (step === undefined) return;
+    this.#options.gates.breakers.endTrial(toTrialIdOf(step), 'unfinished');
     this.#byPath.delete(path);
     step.permit = undefined;
     this.#remove(step);
@@ -222,6 +224,7 @@ export class LimitedSteps {
 
   #detach(step: PendingStep): void {
     if (step.permit === undefined) return;
+    this.#options.gates.breakers.endTrial(toTrialIdOf(step), 'unfinished');
     this.#byPath.delete(step.permit.path);
     this.#orphans.push(step.permit.path);
     step.permit = undefined;
@@ -238,7 +241,13 @@ export class LimitedSteps {
   #grant(step: PendingStep, charges: readonly Charge[]): void {
     const { path, version, record } = step.permit as Permit;
     const limit = charges.length > 0 && { startWithinMs: toStartWithinMs(charges) };
-    const grant: Grant = { path, version, record: { ...record, state: 'granted', ...limit }, charges };
+    const guard = this.#options.gates.breakers.guard([step]);
+    const grant: Grant = {
+      path,
+      version,
+      record: { ...record, state: 'granted', ...limit, ...(guard && { guard }) },
+      charges,
+    };
     step.room = { kind: 'granting' };
     (this.#owners.get(step.taskId) as Owner).lapses = 0;
     this.#grants.push(grant);
@@ -248,6 +257,7 @@ export class LimitedSteps {
   #offer(step: PendingStep, charges: readonly Charge[], task: PendingTask): void {
     const owner = this.#owners.get(step.taskId) as Owner;
     step.room = { kind: 'offered', charges };
+    this.#options.gates.breakers.offer(step);
     this.#woken.add(step.taskId);
     if (owner.lapsesAt !== undefined) return;
     // A task that is paused or has no worker is only woken, so that it counts as demand.
@@ -291,7 +301,7 @@ export class LimitedSteps {
     const isLent = (key: string) => own.includes(key) && steps.some((one) => one.isRunning && one.keys.includes(key));
     for (const step of steps) {
       if (step.room?.kind !== 'offered') continue;
-      const isValid = () => !step.keys.some((key) => isLent(key) || this.#options.gates.rates.isHeld(key));
+      const isValid = () => !step.keys.some((key) => isLent(key) || this.#options.gates.isHeld(step, key));
       if (step.isAwaited && isValid()) this.#grant(step, step.room.charges);
       else if (step.isAwaited || owner.getsNoOffers) this.#withdrawOffer(step);
     }
@@ -319,7 +329,11 @@ export class LimitedSteps {
       this.#withdrawOffer(step);
       this.#queues.leave(step);
       step.room = { kind: 'granted' };
-    } else if (step.room?.kind === 'granted') step.room = undefined;
+    } else {
+      if (step.room?.kind === 'granted') step.room = undefined;
+      // Its grant may have been refused, or have arrived too late.
+      this.#options.gates.breakers.endTrial(toTrialIdOf(step), 'unfinished');
+    }
   }
 }
 

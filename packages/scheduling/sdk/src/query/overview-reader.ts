@@ -1,6 +1,14 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { getDueAt } from '@reeve/task-index';
-import { countSlots, describeMissingChange, type Layout, type TaskId, UNKNOWN_QUEUE } from '@reeve/tasks';
+import { ThrottleReader } from '@reeve/task-store';
+import {
+  countSlots,
+  describeMissingChange,
+  describeOpenBreaker,
+  type Layout,
+  type TaskId,
+  UNKNOWN_QUEUE,
+} from '@reeve/tasks';
 import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
@@ -45,12 +53,14 @@ export class OverviewReader {
       countQueues(this.#client, this.#scan, primary),
       this.#readWaiting(sample, running),
     ]);
-    const [reasons, lost, namespaces, failingHandlers] = await Promise.all([
+    const [reasons, lost, namespaces, failingHandlers, open] = await Promise.all([
       waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
       readFailingHandlers(this.#client, this.#scan.layout, this.#scan.request),
+      new ThrottleReader(this.#client, this.#scan.layout, this.#scan.request).readOpenBreakers(),
     ]);
+    const openBreakers = open.map((one) => ({ ...one, message: describeOpenBreaker(one, Date.now()) }));
     return {
       ...(primary === undefined ? {} : { primary }),
       masters: masters.length,
@@ -65,6 +75,7 @@ export class OverviewReader {
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
       ...(failingHandlers.length > 0 && { failingHandlers }),
+      ...(openBreakers.length > 0 && { openBreakers }),
     };
   }
 

@@ -1,4 +1,4 @@
-import type { FailingHandler, Outcome } from '@reeve/tasks';
+import type { FailingHandler, OpenBreaker, Outcome } from '@reeve/tasks';
 import type { PrimarySummary } from './membership-reader.ts';
 
 /** The number of tasks in each state. */
@@ -65,4 +65,6 @@ export interface Overview {
   readonly lostWorkers?: readonly LostWorker[];
   /** The handlers that exceed their maximum failure rate, worst first. Absent if there are none. */
   readonly failingHandlers?: readonly FailingHandler[];
+  /** The handlers and keys whose circuit breaker is open. Absent if there are none. */
+  readonly openBreakers?: readonly (OpenBreaker & { readonly message: string })[];
 }

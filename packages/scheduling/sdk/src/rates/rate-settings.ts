@@ -71,8 +71,13 @@ export async function readRateLimits(
   layout: Layout,
   request: RequestOptions,
 ): Promise<RateLimits> {
+  return parseRateLimits(await readTree(client, layout, { tree: RATES, ...request }));
+}
+
+/** Reads a subtree of the configuration as one document. */
+export async function readTree(client: Coordination, layout: Layout, query: TreeQuery): Promise<unknown> {
   const { documentAt } = await import('@reeve/configuration');
-  return parseRateLimits(documentAt(await readSettings(client, layout, { tree: RATES, ...request }), RATES));
+  return documentAt(await readSettings(client, layout, query), query.tree);
 }
 
 /** Lists rate limits: those of queues, of handlers and of keys, each sorted by name. */
@@ -86,29 +91,42 @@ export function listRateLimits(limits: RateLimits): readonly RateLimit[] {
 export async function setRateLimit(
   client: Coordination,
   layout: Layout,
-  { target, rate, by, ...request }: RateChange & { readonly rate: Rate },
+  { rate, ...change }: RateChange & { readonly rate: Rate },
 ): Promise<RateLimit> {
-  const setting = toRateSetting(checkRateTarget(target));
+  await setTargetFields(client, layout, { ...change, tree: RATES, fields: rate });
+  return toRateLimit(change.target, rate);
+}
+
+/** Replaces the fields of a target in a subtree that has the layout of `rates`. */
+export async function setTargetFields(
+  client: Coordination,
+  layout: Layout,
+  { target, fields, tree, by, ...request }: RateChange & TreeQuery & { readonly fields: object },
+): Promise<void> {
+  const setting = toRateSetting(checkRateTarget(target), tree);
   requireTrimmedTarget(target);
   // A config key cannot be the prefix of another, and a family has the overrides of its keys below it.
   const isFamily = target.kind === 'key' && !target.name.includes(':');
-  const fields = Object.entries(rate).map(([field, value]) => [`${setting}/${field}`, value] as const);
-  const set = isFamily ? Object.fromEntries(fields) : { [setting]: { ...rate } };
+  const entries = Object.entries(fields).map(([field, value]) => [`${setting}/${field}`, value] as const);
+  const set = isFamily ? Object.fromEntries(entries) : { [setting]: { ...fields } };
   const stored = await readOwnSettings(client, layout, { tree: setting, ...request });
   const remove = Object.keys(stored).filter((key) => !(key in set));
   // Applications set their limits on every start, which must not fill the history.
   if (!isDeepStrictEqual(stored, set)) await (await createPublisher(client, layout, by))({ set, remove }, request);
-  return toRateLimit(target, rate);
 }
 
 /** Removes a rate limit, and reports whether it existed. Removing that of a family keeps the overrides of its keys. */
-export async function removeRateLimit(
+export function removeRateLimit(client: Coordination, layout: Layout, change: RateChange): Promise<boolean> {
+  return removeTargetFields(client, layout, { ...change, tree: RATES });
+}
+
+export async function removeTargetFields(
   client: Coordination,
   layout: Layout,
-  { target, by, ...request }: RateChange,
+  { target, tree, by, ...request }: RateChange & TreeQuery,
 ): Promise<boolean> {
   const remove = Object.keys(
-    await readOwnSettings(client, layout, { tree: toRateSetting(checkRateTarget(target)), ...request }),
+    await readOwnSettings(client, layout, { tree: toRateSetting(checkRateTarget(target), tree), ...request }),
   );
   if (remove.length === 0) return false;
   try {
@@ -142,7 +160,9 @@ async function readSettings(client: Coordination, layout: Layout, { tree, ...req
   } catch (error) {
     if (codeOf(error) === 'key_unknown') return [];
     if (codeOf(error) === 'key_invalid')
-      throw invalidArgument('The name is too long for a rate limit.', { advice: 'Use at most 300 bytes.' });
+      throw invalidArgument('The name is too long for a rate limit or circuit breaker.', {
+        advice: 'Use at most 300 bytes.',
+      });
     throw error;
   }
 }

@@ -6,8 +6,10 @@ import {
   findSharedBuckets,
   type Layout,
   NO_RATE_LIMITS,
+  type OpenBreaker,
   type RateBucket,
   type RateLimits,
+  type RateTarget,
   type RateUsage,
   type TaskSpec,
   type Throttle,
@@ -30,11 +32,12 @@ interface Payer {
   readonly buckets: readonly RateBucket[];
 }
 
-/** The state of the rate limits and holds that may delay some tasks. */
+/** The state of the circuit breakers, rate limits and holds that may delay some tasks. */
 export class Throttles {
   readonly #limits: RateLimits;
   readonly #usage = new Map<string, RateUsage | undefined>();
   readonly #holds = new Map<string, number>();
+  readonly #open = new Map<string, OpenBreaker>();
 
   private constructor(limits: RateLimits) {
     this.#limits = limits;
@@ -50,7 +53,12 @@ export class Throttles {
     const ids = [...new Set(targets.map(toBucketId))];
     const reader = new ThrottleReader(client, layout, request);
     const keys = new Set(specs?.flatMap((spec) => spec.keys ?? []));
-    const [usages, holds] = await Promise.all([reader.readUsage(ids), reader.readHolds(keys)]);
+    const [usages, holds, open] = await Promise.all([
+      reader.readUsage(ids),
+      reader.readHolds(keys),
+      reader.readOpenBreakers(),
+    ]);
+    for (const breaker of open) throttles.#open.set(toBucketId(breaker), breaker);
     for (const [at, id] of ids.entries()) throttles.#usage.set(id, usages[at]);
     for (const { key, until } of holds) throttles.#holds.set(key, Math.max(until, throttles.#holds.get(key) ?? 0));
     return throttles;
@@ -61,9 +69,15 @@ export class Throttles {
     return [...this.#limits.queue.keys()];
   }
 
-  /** Returns the rate limit or hold that delays a task the longest, or else its slowest rate limit. */
+  listOpenBreakers(): readonly OpenBreaker[] {
+    return [...this.#open.values()];
+  }
+
+  /** Returns an open circuit breaker, the rate limit or hold that delays a task the longest, or else its slowest rate limit. */
   find(spec: TaskSpec, now: number, cost = spec.cost): Throttle | undefined {
-    return this.#findLongest({ keys: spec.keys, cost, buckets: this.#findBuckets(spec) }, now);
+    const open =
+      spec.work.kind === 'handler' ? this.#findOpen({ kind: 'handler', name: spec.work.handler }) : undefined;
+    return open ?? this.#findLongest({ keys: spec.keys, cost, buckets: this.#findBuckets(spec) }, now);
   }
 
   /** Like `find`, without the limits of the queue and the handler. */
@@ -72,7 +86,14 @@ export class Throttles {
     return this.#findLongest({ keys: spec.keys, cost: spec.cost, buckets }, now);
   }
 
+  #findOpen(target: RateTarget): Throttle | undefined {
+    const breaker = this.#open.get(toBucketId(target));
+    return breaker && { ...target, breaker };
+  }
+
   #findLongest({ keys = [], cost: costs, buckets }: Payer, now: number): Throttle | undefined {
+    const [open] = keys.flatMap((name) => this.#findOpen({ kind: 'key', name }) ?? []);
+    if (open !== undefined) return open;
     const held = keys.flatMap((name): Throttle[] => {
       const nextAt = this.#holds.get(name) ?? 0;
       return nextAt > now ? [{ kind: 'key', name, isHold: true, nextAt }] : [];

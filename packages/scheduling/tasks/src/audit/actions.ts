@@ -38,6 +38,7 @@ const ACTIONS = {
     ...(['schedule.put', 'schedule.apply', 'schedule.run', 'schedule.backfill', 'schedule.delete'] as const),
     ...(['schedule.pause', 'schedule.resume', 'host.drain', 'host.resume', 'namespace.limit'] as const),
     ...(['limit.set', 'limit.remove', 'rate.set', 'rate.remove', 'weight.set', 'weight.remove'] as const),
+    ...(['breaker.set', 'breaker.remove', 'breaker.close'] as const),
     ...(['fleet.apply', 'fleet.scale', 'fleet.rollback', 'fleet.delete', 'outbox.retry', 'outbox.discard'] as const),
     ...(['config.set', 'config.delete', 'config.rollback', 'history.disable', 'history.accept-loss'] as const),
     'api.request',

@@ -1,5 +1,6 @@
 import type { ReplayPosition } from '../records/task.ts';
 
+export { addFailure, isCountedFailure } from '../limits/breaker-guard.ts';
 export { findNamedKeys } from '../limits/key-holds.ts';
 export { isLimitKey, isSerialKey, KEYS_MAX, LIMIT_KEY_RULE } from '../limits/limit-key.ts';
 export { costOfKey, RATE_AMOUNT_MAX } from '../limits/rate.ts';

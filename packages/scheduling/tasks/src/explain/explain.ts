@@ -96,6 +96,7 @@ export interface WaitingReason {
     | 'handler_rate_limited'
     | 'key_rate_limited'
     | 'key_held'
+    | 'breaker_open'
     | 'next_in_line';
   readonly message: string;
 }
@@ -232,7 +233,8 @@ function describeStepWait(task: WaitingTask, workers: readonly BusyWorker[], now
     const message = `parent tasks use the whole concurrency limit of key ${heldByAncestors}, which is a deadlock if they wait for ${subject}; give the step another key, or raise the limit`;
     return { code: 'limit_held_by_parents', message };
   }
-  const cause = fullKey === undefined ? throttle && describeThrottle(throttle, now).message : keyMessage(fullKey);
+  const isKeyFull = fullKey !== undefined && throttle?.breaker === undefined;
+  const cause = isKeyFull ? keyMessage(fullKey) : throttle && describeThrottle(throttle, now).message;
   const waits = others.length === 0 ? 'waits' : `and ${others.length} more wait`;
   return cause === undefined ? undefined : { code: 'step_limited', message: `${subject} ${waits}: ${cause}` };
 }
@@ -273,7 +275,7 @@ function describeRateOrCapacity(task: WaitingTask, workers: readonly BusyWorker[
   if (throttle === undefined) return capacity;
   const running = workers.reduce((sum, { assigned }) => sum + assigned, 0);
   const isUnexplained = capacity.code === 'next_in_line' || (capacity.code === 'queue_limited' && running < limit);
-  const isKnown = throttle.nextAt !== undefined && throttle.nextAt > now;
+  const isKnown = throttle.breaker !== undefined || (throttle.nextAt !== undefined && throttle.nextAt > now);
   return isKnown || isUnexplained ? describeThrottle(throttle, now) : capacity;
 }
 

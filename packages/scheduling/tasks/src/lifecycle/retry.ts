@@ -1,6 +1,7 @@
 import { type Backoff, backoffMs, type Random, unreachable } from '@reeve/base';
 import { WAIT_MS_MAX } from '../durable/journal.ts';
 import type { RestartRequest } from '../families/family-request.ts';
+import { addFailure, isCountedFailure, isSpare, type Spares, toMarkPaths } from '../limits/breaker-guard.ts';
 import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
 import { decodeCanceller } from '../records/canceller.ts';
@@ -56,6 +57,8 @@ export type Completion = (
   readonly batch?: string | undefined;
   /** The keys that the handler asked to pause. */
   readonly holds?: readonly KeyHold[];
+  /** The reports to its circuit breakers, as paths below `holds`. */
+  readonly marks?: readonly string[];
   /** Written together with the retry record. */
   readonly restart?: RestartRequest;
 };
@@ -89,6 +92,7 @@ export interface Attempt extends KeyKeeper {
   readonly retainMs?: RetainTimes | undefined;
   /** Number of earlier attempts that were deferred. */
   readonly deferrals?: number | undefined;
+  readonly spares?: Spares | undefined;
   readonly resumed?: Resumed | undefined;
   /** Its last progress, which a suspension keeps. */
   readonly progress?: RetryRecord['progress'] | undefined;
@@ -145,7 +149,16 @@ export function isCancellation({ code }: TaskError): boolean {
 
 /** Builds the record that a worker writes when an attempt finishes. */
 export function completeAttempt(ended: Attempt, result: AttemptResult, context: CompletionContext): Completion {
-  const attempt = includeSuspensions(ended);
+  const completion = toCompletion(includeSuspensions(ended), result, context);
+  const { guard } = ended.assignment;
+  if (guard === undefined) return completion;
+  // The primary sees other tasks finish anyway, which saves a mark for each.
+  const hasPassed = guard.isProbe && (result.kind === 'succeeded' || completion.restart !== undefined);
+  if (!hasPassed && (result.kind === 'succeeded' || !isCountedFailure(result))) return completion;
+  return { ...completion, marks: toMarkPaths(guard, ended.taskId, hasPassed ? 'passed' : 'failed') };
+}
+
+function toCompletion(attempt: Attempt, result: AttemptResult, context: CompletionContext): Completion {
   switch (result.kind) {
     case 'succeeded':
       return buildFinal(attempt, 'succeeded', {
@@ -222,7 +235,7 @@ function buildRestart(ended: Attempt, restart: RestartRequest): Completion {
   const assignment = { ...ended.assignment, workersLost: ended.assignment.attempt - 1 };
   const output = ended.resumed?.output && { ...ended.resumed.output, logged: undefined };
   const resumed = ended.resumed && { ...ended.resumed, output };
-  const next = { ...ended, assignment, resumed, deferrals: 0, logged: undefined };
+  const next = { ...ended, assignment, resumed, deferrals: 0, spares: undefined, logged: undefined };
   return { ...buildSuspension(next, { until: 0 }, 0), restart };
 }
 
@@ -236,6 +249,7 @@ function buildRequeue(
   const record = {
     ...encodeEnd(ended.assignment, end),
     ...countFields(ended),
+    ...(ended.spares && { spares: ended.spares }),
     ...(ended.log !== undefined && { log: ended.log }),
     ...(ended.resumed && continueLog(ended)),
     ...fields,
@@ -285,15 +299,19 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const { now, random, policy } = context;
   const result = limitDeferral(requested, { repeat: assignment.repeat, deferrals });
   const { error, retry, holdKey } = result;
-  const isDeferral = requested.retry === 'later';
+  const { guard, repeat } = assignment;
+  const isCounted = guard !== undefined && isCountedFailure(result);
+  const isSpared = isCounted && repeat === 'repeatable' && isSpare(guard, ended.spares);
+  const isDeferral = requested.retry === 'later' || isSpared;
   const backoff = toBackoff(policy);
   const delayMs =
     result.tryAfterMs ?? backoffMs(backoff, isDeferral ? deferrals + 1 : countFailures(assignment) + 1, random);
   const from = delayMs > 0 ? now + (context.lagMs ?? 0) : now;
   const notBefore = from + (isDeferral ? Math.min(delayMs, DEFERRAL_MS_MAX) : delayMs);
-  const fields = { notBefore, lastError: error, history: historyWith(ended, error, now) };
+  const spares = isCounted && { spares: addFailure(guard, ended.spares, now + (context.lagMs ?? 0)) };
+  const fields = { notBefore, lastError: error, history: historyWith(ended, error, now), ...spares };
   const completion =
-    retry === 'later'
+    retry === 'later' || isSpared
       ? buildRequeue(ended, 'deferral', { ...fields, deferrals: deferrals + 1 })
       : shouldRetry(ended, result, policy)
         ? buildRequeue(ended, 'failure', fields)

@@ -42,8 +42,13 @@ export function findSharedBuckets(
 /** Returns the bucket of a key, if the key or its family has a rate limit. */
 export function findKeyBucket(limits: RateLimits, key: string): RateBucket | undefined {
   if (limits.key.size === 0) return undefined;
-  const rate = limits.key.get(key) ?? limits.key.get(key.slice(0, key.indexOf(':')));
+  const rate = findOfKey(limits.key, key);
   return rate && { kind: 'key', name: key, rate };
+}
+
+/** Returns the setting of a key, or else that of its family. */
+export function findOfKey<T>(settings: ReadonlyMap<string, T>, key: string): T | undefined {
+  return settings.get(key) ?? settings.get(key.slice(0, key.indexOf(':')));
 }
 
 /** Whether the name is valid for its kind. */
@@ -52,11 +57,11 @@ export function isRateTarget({ kind, name }: RateTarget): boolean {
   return kind === 'queue' ? isQueueName(name) : name !== '';
 }
 
-/** Returns the config key below which a target's `limit`, `periodMs` and `burst` are stored. */
-export function toRateSetting({ kind, name }: RateTarget): string {
+/** Returns the config key below which a target's fields are stored. */
+export function toRateSetting({ kind, name }: RateTarget, tree: string = RATES): string {
   const colon = kind === 'key' ? name.indexOf(':') : -1;
-  if (colon < 0) return `${RATES}/${kind}s/${encodeConfigName(name)}`;
-  return `${RATES}/keys/${encodeConfigName(name.slice(0, colon))}/of/${encodeConfigName(name.slice(colon + 1))}`;
+  if (colon < 0) return `${tree}/${kind}s/${encodeConfigName(name)}`;
+  return `${tree}/keys/${encodeConfigName(name.slice(0, colon))}/of/${encodeConfigName(name.slice(colon + 1))}`;
 }
 
 const rateFields = z.object({
@@ -73,11 +78,19 @@ export function toRate(settings: unknown): Rate | undefined {
 
 /** Parses the `rates` configuration. An invalid entry imposes no limit and does not affect the others. */
 export function parseRateLimits(settings: unknown): RateLimits {
-  const limits = { queue: new Map<string, Rate>(), handler: new Map<string, Rate>(), key: new Map<string, Rate>() };
+  return parseTargets(settings, toRate);
+}
+
+/** Parses a subtree that has the layout of `rates`. */
+export function parseTargets<T>(
+  settings: unknown,
+  parse: (fields: unknown) => T | undefined,
+): Readonly<Record<RateTarget['kind'], ReadonlyMap<string, T>>> {
+  const limits = { queue: new Map<string, T>(), handler: new Map<string, T>(), key: new Map<string, T>() };
   for (const kind of ['queue', 'handler', 'key'] as const) {
     const add = (name: string, value: unknown) => {
-      const rate = toRate(value);
-      if (rate !== undefined) limits[kind].set(name, rate);
+      const parsed = parse(value);
+      if (parsed !== undefined) limits[kind].set(name, parsed);
     };
     for (const [name, value] of entriesAt(settings, `${kind}s`)) {
       add(name, value);

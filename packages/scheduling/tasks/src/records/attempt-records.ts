@@ -1,5 +1,6 @@
 /* The records of an unfinished task: its assignment, and what one attempt leaves for the next. */
 import type { BlobReference } from './blob-reference.ts';
+import type { Guard, Spares } from './guard.ts';
 import type { WakeConditions } from './journal-records.ts';
 import type { TaskId } from './task-id.ts';
 import type { TaskSpec } from './task-spec.ts';
@@ -29,8 +30,9 @@ export interface RetryRecord {
   readonly workersLost: number;
   /** How many of those ended without a crash, which does not count against the task. */
   readonly workersStopped?: number;
-  /** How many of those were deferred with `RetryAfter`. */
+  /** How many of those were deferred with `RetryAfter`, or by a circuit breaker. */
   readonly deferrals?: number;
+  readonly spares?: Spares;
   /** Number of attempts that only resumed the task after a suspension. */
   readonly resumptions?: number;
   /** The earliest start of the next attempt, on the coordinators' clock. */
@@ -85,6 +87,8 @@ export interface Assignment {
   readonly started?: 'not_yet';
   /** Set if it took tokens from a rate limit. A worker that gets it later than this hands it back to pay again. */
   readonly startWithinMs?: number;
+  /** Set if a circuit breaker applies. */
+  readonly guard?: Guard;
   /** Set if it counts towards the concurrency limit of its queue. */
   readonly isQueueLimited?: true;
   /** Set if earlier attempts have left no checkpoint, journal or streams, so the worker need not look for them. */

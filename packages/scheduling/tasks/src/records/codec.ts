@@ -505,14 +505,22 @@ function plainPolicy(policy: unknown): RetryPolicy | undefined {
 function plainAssignment(raw: Raw): Assignment | undefined {
   const { attempt, workersLost, workersStopped, repeat, cancel, started, batch } = raw;
   const isRare = workersStopped !== undefined || cancel !== undefined || started !== undefined || batch !== undefined;
-  if (isRare || raw.startWithinMs !== undefined || raw.isQueueLimited !== undefined) return;
+  if (isRare || raw.startWithinMs !== undefined || raw.isQueueLimited !== undefined || raw.guard !== undefined) return;
   if (!isCount(attempt) || attempt === 0 || !isCount(workersLost) || !isRepeat(repeat)) return;
   if (raw.left !== undefined)
     return raw.left === 'nothing' ? { attempt, workersLost, repeat, left: raw.left } : undefined;
   return { attempt, workersLost, repeat } satisfies Required<
     Omit<
       Assignment,
-      'workersStopped' | 'cancel' | 'cancellation' | 'started' | 'startWithinMs' | 'isQueueLimited' | 'left' | 'batch'
+      | 'workersStopped'
+      | 'cancel'
+      | 'cancellation'
+      | 'started'
+      | 'startWithinMs'
+      | 'isQueueLimited'
+      | 'guard'
+      | 'left'
+      | 'batch'
     >
   >;
 }

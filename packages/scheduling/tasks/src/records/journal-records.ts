@@ -1,5 +1,7 @@
 /* The journal and the signals of a durable task. */
+
 import type { BlobReference } from './blob-reference.ts';
+import type { Guard, Spares } from './guard.ts';
 import type { TaskId } from './task-id.ts';
 import type { ErrorDetail, TaskError } from './task-status.ts';
 
@@ -79,6 +81,8 @@ export interface JournalEntry extends CodeStamp {
   readonly wakeAt?: number;
   /** Number of failed tries of a step. */
   readonly failures?: number;
+  /** Set if a try of a step has failed under a circuit breaker. */
+  readonly spares?: Spares;
   /** The failed tries of a step, oldest first. Of many or large ones, those in the middle are shortened or left out. */
   readonly failedTries?: readonly FailedTry[];
   /** The try that succeeded, if it wrote output, waited for its limits or followed a failed one. */
@@ -133,6 +137,8 @@ export interface PermitRecord extends StepWait {
   readonly state: 'waiting' | 'paused' | 'granted';
   /** Set if the grant took tokens from a rate limit. A worker that gets it later than this asks again. */
   readonly startWithinMs?: number;
+  /** Set with the grant if a circuit breaker applies. */
+  readonly guard?: Guard;
 }
 
 /** What a suspended task waits for. It resumes when any one condition holds, or to receive its cancellation. */

@@ -255,7 +255,20 @@ const stepWait = z.object({
   since: z.number(),
 });
 
+const guard = z.object({
+  circuits: z.array(z.string()),
+  at: count,
+  unit: z.string(),
+  isProbe: z.boolean(),
+  failures: count,
+  closedAt: z.number(),
+  workedAt: z.number(),
+});
+
+const spares = z.object({ used: count, failedAt: z.number() });
+
 const permit = stepWait.extend({
+  guard: guard.exactOptional(),
   workerId: z.string(),
   state: z.enum(['waiting', 'paused', 'granted']),
   startWithinMs: count.exactOptional(),
@@ -277,6 +290,7 @@ const retry = z.object({
   workersLost: count,
   workersStopped: count.exactOptional(),
   deferrals: count.exactOptional(),
+  spares: spares.exactOptional(),
   resumptions: count.exactOptional(),
   notBefore: count,
   suspended: wakeConditions.exactOptional(),
@@ -303,6 +317,7 @@ const assignment = z.object({
   cancellation: cancellation.exactOptional(),
   started: z.literal('not_yet').exactOptional(),
   startWithinMs: count.exactOptional(),
+  guard: guard.exactOptional(),
   isQueueLimited: z.literal(true).exactOptional(),
   left: z.literal('nothing').exactOptional(),
   batch: z.string().exactOptional(),
@@ -446,6 +461,7 @@ const step = z.object({
   repeatable: z.literal(true).exactOptional(),
   wakeAt: z.number().exactOptional(),
   failures: count.exactOptional(),
+  spares: spares.exactOptional(),
   failedTries: z.array(failedTry).exactOptional(),
   lastTry: z.object(stepTry).exactOptional(),
   undoable: z.literal(true).exactOptional(),

@@ -1,5 +1,6 @@
 import { FAILURE_RATES, isFailurePercent } from '../lifecycle/handler-failures.ts';
 import { BACKLOGS, isBacklogMax } from '../limits/backlogs.ts';
+import { BREAKERS, toBreakerPolicy } from '../limits/breakers.ts';
 import { isWeight, WEIGHT_RULE, WEIGHTS } from '../limits/fairness.ts';
 import { HANDLER_PAUSES } from '../limits/handler-pauses.ts';
 import { RATES, toRate } from '../limits/rate-limits.ts';
@@ -17,6 +18,7 @@ type Check = (path: string, value: unknown, parent: unknown) => string | undefin
 
 const LIMIT = /^(?!serial\/)[^/]+(\/(of|ofEncoded)\/[^/]+)?\/atOnce$/;
 const RATE_FIELD = /^((queues|handlers)\/[^/]+|keys\/[^/]+(\/of\/[^/]+)?)\/(limit|periodMs|burst)$/;
+const BREAKER_FIELD = /^(handlers\/[^/]+|keys\/[^/]+(\/of\/[^/]+)?)\/(failures|backoffMs|backoffMaxMs)$/;
 const PAUSE_FIELD = /^[^/]+\/(since|by|reason)$/;
 
 const checkLimit: Check = (path) => {
@@ -32,6 +34,11 @@ const checkRate: Check = (path, _, parent) => {
   const command = ['queues', 'handlers', 'keys'].includes(folder) ? `${folder} set ${name}` : 'queues set NAME';
   return `To set a rate limit, run "reeve ${command} --rate 10/s".`;
 };
+
+const checkBreaker: Check = (path, _, parent) =>
+  BREAKER_FIELD.test(path) && toBreakerPolicy(parent) !== undefined
+    ? undefined
+    : 'To set a circuit breaker, run "reeve breakers set handler NAME --failures 5".';
 
 function checkPause(command: string): Check {
   return (path, _, parent) =>
@@ -67,6 +74,7 @@ const checkStorage: Check = (path, value) =>
 const CHECKS: ReadonlyMap<string, Check> = new Map([
   ['limits', checkLimit],
   [RATES, checkRate],
+  [BREAKERS, checkBreaker],
   ['pauses', checkPause('queues')],
   [HANDLER_PAUSES, checkPause('handlers')],
   ['late', checkLate],

@@ -36,6 +36,9 @@ const commandLine = z.strictObject({
   env: z.record(z.string(), z.string()).optional(),
   ...optionSchemas,
 });
+/** Compiled on first use. The interpreter tries each absent option of each line, which costs more than submitting it. */
+const compiledLines = new Map<z.ZodType<SubmitOptions>, z.ZodType<SubmitOptions>>();
+const compile = (schema: z.ZodType<SubmitOptions>) => z.compile(schema);
 /** All fields of a task in a file. */
 export const TASK_FIELDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };
 
@@ -44,7 +47,10 @@ export function readTask(value: unknown): Parsed<TaskRequest> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return { problem: 'is not a JSON object' };
   if (!('handler' in value || 'argv' in value || 'shell' in value))
     return { problem: 'must have "handler", "argv" or "shell"' };
-  const read = readAs<SubmitOptions>('handler' in value ? handlerLine : commandLine, value);
+  const read = readAs(
+    compiledLines.getOrInsertComputed('handler' in value ? handlerLine : commandLine, compile),
+    value,
+  );
   if ('problem' in read) return read;
   const task: Record<string, unknown> = 'handler' in value ? { ...read.value } : { argv: [], ...read.value };
   try {

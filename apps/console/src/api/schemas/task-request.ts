@@ -48,10 +48,13 @@ const signalledTask = handlerTask
 /** The body of a request that submits one task. */
 export const submitRequest = z.union([taskRequest, signalledTask]);
 
+/** Compiled, because a batch has a thousand tasks, and the interpreter tries each of their absent options. */
+const compiled = { handlerTask: z.compile(handlerTask), commandTask: z.compile(commandTask) };
+
 /** Like `pickTaskSchema`, for `submitRequest`. */
 export function pickSubmitSchema(value: unknown): ReturnType<typeof pickTaskSchema> | typeof signalledTask {
   const schema = pickTaskSchema(value);
-  return schema === handlerTask && typeof value === 'object' && value !== null && 'signal' in value
+  return schema === compiled.handlerTask && typeof value === 'object' && value !== null && 'signal' in value
     ? signalledTask
     : schema;
 }
@@ -59,5 +62,5 @@ export function pickSubmitSchema(value: unknown): ReturnType<typeof pickTaskSche
 /** Picks the alternative that the client means, so that an error can name the offending field. */
 export function pickTaskSchema(value: unknown): typeof handlerTask | typeof commandTask {
   const isCommand = typeof value === 'object' && value !== null && ('argv' in value || 'shell' in value);
-  return isCommand ? commandTask : handlerTask;
+  return isCommand ? compiled.commandTask : compiled.handlerTask;
 }

@@ -18,6 +18,8 @@ describe('readJson()', () => {
     ['{"id": 12345678901234567890}', 'holds the number 12345678901234567890, which would become 12345678901234567000'],
     ['["\\"", 9007199254740993]', 'holds the number 9007199254740993'],
     ['1234567890.12345678901', 'holds the number 1234567890.12345678901'],
+    ['{"id":"7e5","n":\n\t1.5E999}', 'holds the number 1.5E999'],
+    ['[0,9007199254740993]', 'holds the number 9007199254740993'],
     ['[-1e999]', 'holds the number -1e999'],
     ['1e-999', 'holds the number 1e-999'],
     ['{1}', 'is not JSON'],

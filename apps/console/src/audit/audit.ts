@@ -6,7 +6,7 @@ import type { Reeve } from '@reeve/sdk';
 import { type AuditReport, type AuditRequest, readAudit } from '@reeve/sdk/audit';
 import { getSession } from '@reeve/sdk/following';
 import { AuditWriter, ConsoleMarks } from '@reeve/task-store/audit';
-import { type AuditEvent, isCounted, toAuditEntry } from '@reeve/tasks/audit';
+import { type AuditEvent, categorize, isCounted, toAuditEntry } from '@reeve/tasks/audit';
 
 export { ANONYMOUS } from '@reeve/tasks/audit';
 
@@ -66,17 +66,16 @@ export class Audit {
   /** Records an event. It waits briefly until a listed entry is stored, not at all for a counted one, and never rejects. */
   note({ caller, ...facts }: AuditNote): Promise<void> {
     const event = { ...facts, by: caller.name, address: caller.address };
-    const {
-      id: _,
-      firstAt: __,
-      lastAt: ___,
-      category,
-      taskIds,
-      ...entry
-    } = toAuditEntry(event, { id: '', firstAt: 0, lastAt: 0 });
-    if (!isCounted(category) && taskIds === undefined)
-      this.#logger.info({ event: 'console_changed', ...entry }, 'change made over HTTP');
+    const isLogged =
+      event.taskIds === undefined && !isCounted(categorize({ ...event, outcome: event.outcome ?? 'ok' }));
+    if (isLogged) this.#log(event);
     return this.#writer.add(event);
+  }
+
+  #log(event: AuditEvent): void {
+    const place = { id: '', firstAt: 0, lastAt: 0 };
+    const { id: _, firstAt: __, lastAt: ___, category: ____, ...entry } = toAuditEntry(event, place);
+    this.#logger.info({ event: 'console_changed', ...entry }, 'change made over HTTP');
   }
 
   /** Like `note`, for the requests that make up one action of a user. Only the first with this `id` is recorded. */

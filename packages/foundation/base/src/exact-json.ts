@@ -5,8 +5,8 @@ import { jsonProblem } from './secrets.ts';
 export type JsonReading =
   { readonly value: unknown } | { readonly problem: string; readonly kind: 'syntax' | 'changed' | 'nested' };
 
-/** Matches numbers that may lose precision: more than 15 digits, or an exponent. */
-const SUSPICIOUS = /[\d.]{16}|\d[eE]/;
+/** Matches numbers that may lose precision: more than 15 digits, or an exponent. It skips those inside words, such as UUIDs. */
+const SUSPICIOUS = /(?:^|[:,[\s])-?\d(?:[\d.]{15}|[\d.]{0,14}[eE])/;
 const QUOTE_OR_NUMBER = /"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 /** The maximum precision of `toPrecision`. */
 const DIGITS_MAX = 100;

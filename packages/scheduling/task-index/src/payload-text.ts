@@ -29,10 +29,13 @@ function addWords(words: string[], stored: unknown, room: number): number {
     return room - text.length - 1;
   }
   let left = room;
-  const isList = Array.isArray(value);
+  if (Array.isArray(value)) {
+    for (let at = 0; at < value.length && left > 0; at += 1) left = addWords(words, value[at], left);
+    return left;
+  }
   for (const name in value) {
     if (left <= 0) break;
-    if (!isList) left = addWords(words, name, left);
+    left = addWords(words, name, left);
     left = addWords(words, (value as Readonly<Record<string, unknown>>)[name], left);
   }
   return left;

@@ -36,9 +36,19 @@ const ASSERT_FILE = 'packages/foundation/base/src/assert.ts';
 const VIRTUAL_TIME_FILE = 'apps/library/src/testing/virtual-time.ts';
 
 const PURE_PACKAGES = new Set(
-  ['base', 'base/values', 'wire', 'tree', 'zab', 'replica', 'tasks', 'tasks/journal', 'run-log', 'scheduler'].map(
-    (name) => `@reeve/${name}`,
-  ),
+  [
+    'base',
+    'base/fingerprint',
+    'base/values',
+    'wire',
+    'tree',
+    'zab',
+    'replica',
+    'tasks',
+    'tasks/journal',
+    'run-log',
+    'scheduler',
+  ].map((name) => `@reeve/${name}`),
 );
 const PARAMETER_OWNERS = new Set([
   'FunctionDeclaration',

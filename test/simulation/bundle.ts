@@ -60,8 +60,11 @@ const SLOW_TAKEOVER: readonly Patch[] = [
   },
 ];
 
-/** The primary packs tasks with short delays too, so that packed tasks meet cancellations, moves and faults. */
-const EARLY_PACKING: Patch = { find: 'const UNPACK_AHEAD_MS = 5_000;', replace: 'const UNPACK_AHEAD_MS = 20;' };
+/** Tasks with short delays enter the delay index too, so that they meet every feature and fault. */
+const EARLY_INDEXING: readonly Patch[] = [
+  { find: 'const LOAD_AHEAD_MS = 30_000;', replace: 'const LOAD_AHEAD_MS = 20;' },
+  { find: 'indexPageRowsMin: 500,', replace: 'indexPageRowsMin: 1,' },
+];
 
 /** Spreads tasks over 4 buckets instead of 256, with pages to match. A short run otherwise spends much of its time on empty folders. */
 export const FEW_BUCKETS: readonly Patch[] = [
@@ -71,7 +74,7 @@ export const FEW_BUCKETS: readonly Patch[] = [
   { find: '(hash32(name, 0) & 0xff)', replace: '(hash32(name, 0) & 3)' },
   ...SMALL_PAGES,
   ...SLOW_TAKEOVER,
-  EARLY_PACKING,
+  ...EARLY_INDEXING,
 ];
 
 /** Bundles a simulator from source into `outfile`, which must end in `.mjs`. */

@@ -18,7 +18,17 @@ import { OUTBOX_HANDLERS, OUTBOX_SETTINGS } from './outbox/outbox-story.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
 import { linkFaults } from './runtime/socket.ts';
-import { GRACE_MS, LIMITS, OFFER, OWN_LIMIT, RATE_SETTINGS, RATES, RETAIN_GRACE_MS, TUNED } from './settings.ts';
+import {
+  EAGER_INDEX,
+  GRACE_MS,
+  LIMITS,
+  OFFER,
+  OWN_LIMIT,
+  RATE_SETTINGS,
+  RATES,
+  RETAIN_GRACE_MS,
+  TUNED,
+} from './settings.ts';
 import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
 import { Client } from './workloads/client.ts';
@@ -239,7 +249,12 @@ export class Cluster {
     const member = { ...common, name, sessionTimeoutMs: SESSION_TIMEOUT_MS };
     const { slots, retainMax } = this.#setup;
     if (name.startsWith('m')) {
-      const options = { ...member, retainFinishedMax: retainMax, retainGraceMs: RETAIN_GRACE_MS };
+      const options = {
+        ...member,
+        retainFinishedMax: retainMax,
+        retainGraceMs: RETAIN_GRACE_MS,
+        ...(this.#setup.delayIndex === 1 && EAGER_INDEX),
+      };
       // As `reeve master` does.
       const master = await retryStart(() => runMaster(options), {
         timeoutMs: START_TIMEOUT_MS,

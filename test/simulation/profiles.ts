@@ -31,6 +31,8 @@ interface Profile {
 
 const ALL_STORIES = {
   ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])),
+  'far-change': 0,
+  'far-due': 0,
   burst: 0.2,
   'unique-burst': 0,
   starvation: 0,
@@ -294,6 +296,18 @@ const OUTBOX_PROFILE: Profile = {
   ],
 };
 
+/** Masters crash between the writes of the delay index, and tasks in it change while no master is connected. */
+const FAR_TASKS_PROFILE: Profile = {
+  durationMs: 4_000,
+  setup: { delayIndex: 1 },
+  streams: [
+    { everyMs: 60, untilMs: 2_000, weights: { 'far-change': 6, 'far-due': 2, serial: 1 } },
+    { everyMs: 900, fromMs: 300, weights: { kill: 1, stop: 3, 'kill-after': 2 }, on: /^(m|primary)/ },
+    { everyMs: 400, weights: LINKS, on: /^(m|primary)/ },
+    { everyMs: 5_000, weights: { crash: 1, 'crash-after': 1 } },
+  ],
+};
+
 const ORDERS = 3;
 
 /** The faults of the profile `ledger`. A seed takes each stream or leaves it. */
@@ -319,6 +333,7 @@ export const PROFILES = {
   pinned: undefined,
   ledger: undefined,
   outbox: OUTBOX_PROFILE,
+  'far-tasks': FAR_TASKS_PROFILE,
 };
 
 export type ProfileName = keyof typeof PROFILES;

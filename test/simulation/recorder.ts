@@ -125,7 +125,7 @@ export class Recorder {
 
 function parseData(path: string, data: Span | null): unknown {
   if (path.startsWith(AUDIT_PAGES)) return toSignalPage(data?.view().toString() ?? '');
-  return JSON_LINES.test(path) ? undefined : parseJson(data);
+  return JSON_LINES.test(path) || path.includes('/delay-index/') ? undefined : parseJson(data);
 }
 
 function parseJson(data: Span | null): unknown {

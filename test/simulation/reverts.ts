@@ -692,6 +692,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     plan: 'skip-behind-slow-submit.plan',
     rules: ['workflow'],
   },
+  'index-ignores-version': {
+    bug: 'a task that was started while no master was connected stays in the delay index',
+    patches: [remove('absorb(mzxid | 0);')],
+    profile: 'far-tasks',
+    rules: ['progress'],
+  },
+  'index-rows-unchecked': {
+    bug: 'a new master keeps the row of a deleted task, and counts it',
+    patches: [{ find: 'checked?.found[sent] !== 1 ||', replace: 'checked === undefined ||' }],
+    profile: 'far-tasks',
+    rules: ['counts'],
+  },
   'start-ends-with-session': {
     bug: 'a master exits if its session expires while it joins the election',
     patches: [{ find: "'session_over', 'throttled_op',", replace: "'throttled_op'," }],

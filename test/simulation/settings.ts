@@ -53,3 +53,6 @@ export const GRACE_MS = 400;
 
 /** Short enough for tasks with `retain` to be deleted while their relatives still run. */
 export const RETAIN_GRACE_MS = 1_500;
+
+/** The options of masters with the setup `delayIndex`. */
+export const EAGER_INDEX = { loadAheadMs: 50, indexPageRowsMin: 1 } as const;

@@ -22,6 +22,8 @@ export const DEFAULT_SETUP = {
   pinned: 0,
   /** 1: every value goes through a blob store. */
   blobs: 0,
+  /** 1: a delay of about a second puts a task into the delay index, and each row is stored at once. */
+  delayIndex: 0,
   /** The bandwidth of each connection of a master, worker or client, in kilobytes per second and direction. 0: unlimited. */
   linkKBps: 0,
   /** 1: reading the outline of a task downloads its payload, as on ZooKeeper. */

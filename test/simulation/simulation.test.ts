@@ -44,6 +44,11 @@ describe(`the task path with ${SEEDS} seeds`, () => {
   });
 });
 
+test('tasks in the delay index keep every guarantee while masters fail', () => {
+  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'far-tasks', '--seed', TEST_SEED, '--runs', 6]);
+  expect([describeFailures(runs), runs.length]).toEqual([[], 6]);
+});
+
 test.each([
   ['worker', 'w1 kill-after'],
   ['primary', 'primary kill-after'],

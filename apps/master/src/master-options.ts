@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { type Clock, type Logger, type Random, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, monotonicClock, type SessionKey } from '@reeve/client';
+import { LOAD_AHEAD_MS } from '@reeve/scheduler';
 import { RETAIN_GRACE_MS } from '@reeve/tasks';
 import type { MasterCount } from './election/master-count.ts';
 import { MasterError } from './master-error.ts';
@@ -39,6 +40,10 @@ export interface MasterOptions {
   readonly prefetchMax?: number;
   /** Number of waiting tasks that a new primary reads at full speed, and the rest in the background. Default: 100,000. */
   readonly lookahead?: number;
+  /** How long before its due time a task in the delay index is read. Default: 30,000. */
+  readonly loadAheadMs?: number;
+  /** The number of new rows of the delay index from which the primary stores a page. Default: 500. */
+  readonly indexPageRowsMin?: number;
   readonly logger?: Logger;
   /** Receives metric events from each namespace in which it is primary. */
   readonly onCount?: (count: MasterCount) => void;
@@ -72,6 +77,8 @@ export function completeOptions(options: MasterOptions): MasterSettings {
     prefetchMs: 100,
     prefetchMax: 1_000,
     lookahead: 100_000,
+    loadAheadMs: LOAD_AHEAD_MS,
+    indexPageRowsMin: 500,
     logger: silent,
     onCount: () => {},
     onSession: () => {},
@@ -100,4 +107,6 @@ const COUNTS = [
   'prefetchMs',
   'prefetchMax',
   'lookahead',
+  'loadAheadMs',
+  'indexPageRowsMin',
 ] as const;

@@ -7,6 +7,7 @@ import { LIMITS } from '../settings.ts';
 import { approvalsStory } from './approvals.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
+import { farChangeStory, farDueStory } from './far-tasks.ts';
 import { graphStory } from './graph-story.ts';
 import { limitedStepsStory } from './limited-steps.ts';
 import { conversationStory, loopStory } from './loops.ts';
@@ -150,6 +151,9 @@ export const STORIES = {
     await wait(waitMs);
     await client.call('start', task);
   }),
+
+  'far-change': farChangeStory,
+  'far-due': farDueStory,
 
   /** Deletes a finished task and submits its id again. */
   resubmit: story({ ms: TASK_MS, once: FLAG, saves: FLAG }, async (client, { ms, once, saves }) => {

@@ -114,7 +114,7 @@ export class MasterMetrics implements ProcessMetrics {
   #watchStandby(master: RunningMaster): void {
     new Gauge({
       name: 'reeve_master_tasks_preloaded',
-      help: 'Waiting tasks that this master has read as a standby, in all namespaces',
+      help: 'Waiting tasks that this master has read or indexed as a standby, in all namespaces',
       registers: [this.registry],
       collect() {
         const reports = [master.report(), ...master.namespaces().values()];

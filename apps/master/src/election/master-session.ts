@@ -6,7 +6,7 @@ import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
-import { ClusterState, type PreloadedRecords, SchedulerState, StandbyState, type TaskView } from '@reeve/scheduler';
+import { ClusterState, DelayIndex, type PreloadedRecords, SchedulerState, StandbyState } from '@reeve/scheduler';
 import { SchedulePaths } from '@reeve/schedules';
 import {
   addFolders,
@@ -46,6 +46,7 @@ import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { ForwardController } from '../controllers/forward-controller.ts';
 import { HistoryFollower } from '../controllers/history-follower.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
+import { IndexController } from '../controllers/index-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
 import { NoticeController } from '../controllers/notice-controller.ts';
 import { PermitReader, PermitWriter } from '../controllers/permit-controllers.ts';
@@ -157,7 +158,7 @@ export class MasterSession {
     this.#onCount = (count) => settings.onCount({ namespace: electionOptions.namespace, ...count });
     this.#clock = settings.clock;
     this.#layout = new Layout(settings.root);
-    this.#cluster = new ClusterState(this.#layout);
+    this.#cluster = new ClusterState(this.#layout, new DelayIndex(settings.loadAheadMs));
     const masters = `${this.#layout.masters}/`;
     const onEvent = (path: string, type: EventType, kind?: PathKind['kind']) => {
       if (path === this.#layout.root) onRootChanged?.();
@@ -234,6 +235,7 @@ export class MasterSession {
     await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);
     await addPlainFolders(this.#client, [
       ...new FleetPaths(this.#settings.root).folders,
+      this.#layout.delayIndex,
       this.#layout.steps,
       this.#layout.streams,
       this.#layout.permits,
@@ -395,11 +397,11 @@ export class MasterSession {
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
     const drains = new DrainController({ ...parts, state, logger }, restrictions);
     const fleets = new FleetController({ ...parts, state, logger });
-    const isOpen = (taskId: TaskId) => isUnfinished(this.#cluster.task(taskId));
+    const isOpen = (taskId: TaskId) => this.#cluster.isUnfinished(taskId);
     const notices = new NoticeController({ ...parts, isUnfinished: isOpen });
     const schedules = new ScheduleController({ ...parts, state, logger, isUnfinished: isOpen, onCount: this.#onCount });
     const beforeDelete = (ids: readonly TaskId[]) => Promise.all([notices.flush(ids), schedules.flush(ids)]);
-    const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
+    const keys = new KeySweeper({ ...parts, isGone: (taskId) => !this.#cluster.hasSpec(taskId) });
     const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
     const audit = new AuditController({ ...parts, logger });
     const { rates, all: limiting } = createLimitControllers({ ...parts, state, logger, limits: this.#limits });
@@ -440,7 +442,9 @@ export class MasterSession {
 
   #createAccounting(parts: Omit<CountsControllerOptions, 'retainGraceMs'>, beforeDelete: BeforeDelete): Controller[] {
     this.#history = new HistoryFollower(this.#client, this.#layout.root);
+    const { pages } = this.#watcher;
     return [
+      new IndexController({ ...parts, index: this.#cluster.index, pages, rowsMin: this.#settings.indexPageRowsMin }),
       new CountsController({ ...parts, retainGraceMs: this.#settings.retainGraceMs }),
       new ExpiryController({ ...parts, beforeDelete }),
       new BacklogController({ ...parts, getMaxBacklogs: () => this.#limits.maxBacklogs }),
@@ -544,10 +548,6 @@ export class MasterSession {
     const { name, clock, rank } = this.#settings;
     return { masterId: name, host: hostname(), pid: process.pid, since: clock.now(), rank };
   }
-}
-
-function isUnfinished(view: TaskView | undefined): boolean {
-  return view?.phase === 'waiting' || view?.phase === 'assigned';
 }
 
 function errorFacts(error: unknown): object {

@@ -116,12 +116,13 @@ export class RestoreGuard {
     const views = [...cluster.tasks()].filter(
       (view) => view.hasSpec && !view.finished && preloader?.findSpec(view)?.repeat !== 'repeatable',
     );
+    const taskIds = [...views.map(({ taskId }) => taskId), ...cluster.index.listIds()];
     logger.info(
-      { event: 'restored_tasks_checking', count: views.length, epoch: store.epoch },
+      { event: 'restored_tasks_checking', count: taskIds.length, epoch: store.epoch },
       'the cluster was restored; checking unfinished tasks for at-most-once ones before assigning any',
     );
-    for (const some of chunk(views, TASKS_PER_READ)) {
-      const tasks = await this.#read(some.map(({ taskId }) => taskId));
+    for (const some of chunk(taskIds, TASKS_PER_READ)) {
+      const tasks = await this.#read(some);
       await this.#finishDoubtful([...tasks.values()].filter(({ spec }) => spec.repeat === 'once'));
     }
   }

@@ -13,6 +13,7 @@ import {
 } from '@reeve/tasks';
 import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
+import { IndexPages } from './index-pages.ts';
 
 /** Folders listed per request. With a million tasks, each holds about 4,000 names, or 160 kB. */
 const FOLDERS_PER_READ = 4;
@@ -39,12 +40,14 @@ type Listing = { readonly folder: Folder | JournalFolder; readonly path: string 
 
 /**
  * Keeps the cluster state current with one recursive watch. Events may be missed while disconnected, so all folders are
- * listed again after every reconnect. A second listing then finds the tasks whose records were rewritten (ADR 92).
+ * listed again after every reconnect. A second listing then finds the tasks whose records were rewritten (ADR 92). Listings
+ * leave out the unchanged tasks of the delay index (ADR 110).
  *
  * It does not use `TreeMirror`, which would store a million task names a second time, and would list every folder with
  * its own request, including irrelevant ones.
  */
 export class ClusterWatcher {
+  readonly pages: IndexPages;
   readonly #options: ClusterWatcherOptions;
   readonly #stopListening: () => void;
   #watch: Watch | undefined;
@@ -57,6 +60,7 @@ export class ClusterWatcher {
 
   constructor(options: ClusterWatcherOptions) {
     this.#options = options;
+    this.pages = new IndexPages({ ...options, isSynced: () => this.isSynced && !this.#isStopped });
     this.#stopListening = options.client.onSession(({ to }) => {
       if (to !== 'suspended') return;
       this.#losses += 1;
@@ -82,16 +86,19 @@ export class ClusterWatcher {
       if (location === undefined && (event.path.startsWith(keys) || event.path.startsWith(others))) return;
       cluster.apply(event, location);
       specs.apply(event);
+      if (location === undefined) this.pages.changed(event);
       onEvent(event.path, event.type, location?.kind);
     });
     // stop() may have run before the watch existed.
     if (this.#isStopped) return this.stop();
     while (!this.isSynced) {
       const losses = this.#losses;
+      await this.pages.load();
       await Promise.all([this.#muteUnused(), this.#list()]);
       if (this.#synced >= 0) await this.#listChanged();
       this.#synced = losses;
     }
+    this.pages.follow();
   }
 
   async stop(): Promise<void> {
@@ -151,6 +158,7 @@ export class ClusterWatcher {
 
   /** Most buckets are empty, and one request can check the stats of many. */
   async #listBuckets(listings: readonly Listing[]): Promise<void> {
+    const { index } = this.#options.cluster;
     const full: Listing[] = [];
     let namesMax = 1;
     await eachLimited(chunk(listings, STATS_PER_READ), READS_IN_FLIGHT, async (some) => {
@@ -162,7 +170,28 @@ export class ClusterWatcher {
         else full.push(listing);
       }
     });
-    await this.#listAll(full, Math.min(READS_IN_FLIGHT, Math.ceil(NAMES_IN_FLIGHT / FOLDERS_PER_READ / namesMax)));
+    const isIndexed = ({ folder }: Listing) => folder.kind === 'task' && index.size > 0;
+    const readsInFlight = (foldersPerRead: number) =>
+      Math.min(READS_IN_FLIGHT, Math.ceil(NAMES_IN_FLIGHT / foldersPerRead / namesMax));
+    const { true: indexed = [], false: plain = [] } = Object.groupBy(
+      full,
+      (listing) => `${isIndexed(listing)}` as const,
+    );
+    await eachLimited(indexed, readsInFlight(1), (listing) => this.#listUnindexed(listing));
+    await this.#listAll(plain, readsInFlight(FOLDERS_PER_READ));
+  }
+
+  /** A server that cannot leave out known children names every task, which drops the rows of the bucket. */
+  async #listUnindexed({ folder, path }: Listing): Promise<void> {
+    const { client, cluster } = this.#options;
+    const sent = folder.kind === 'task' ? cluster.index.beginListing(folder.bucket) : undefined;
+    const [result, last] = await client.multiRead([{ op: 'getChildren', path }], sent && { known: sent.fingerprints });
+    const found = last !== undefined && 'data' in last ? last.data : null;
+    cluster.list(
+      folder,
+      toChildren(path, result as ReadResult),
+      sent && found ? { rows: sent.rows, found } : undefined,
+    );
   }
 
   async #listAll(listings: readonly Listing[], readsInFlight = READS_IN_FLIGHT): Promise<void> {

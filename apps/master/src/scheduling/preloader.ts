@@ -47,9 +47,9 @@ export class Preloader {
     return this.#scanned;
   }
 
-  /** Number of waiting tasks whose specs are read. */
+  /** Number of waiting tasks whose specs are read, or that are in the delay index. */
   get count(): number {
-    return this.#state?.preloaded.count ?? 0;
+    return (this.#state?.preloaded.count ?? 0) + this.#options.cluster.index.size;
   }
 
   /** Returns the trimmed spec of a task, if it is read and the task has not changed since. */
@@ -87,6 +87,7 @@ export class Preloader {
 
   #tick(): void {
     const state = this.#state ?? this.#begin(new StandbyState(this.#options.cluster));
+    state.loadUpcoming(this.#options.clock.now());
     this.#isClusterBusy = state.tick() >= BUSY_CHANGES_MIN;
     if (!this.#isReading) void this.#read(state);
   }

@@ -515,8 +515,10 @@ function bindAbortSignal(signal: AbortSignal, request: Request): void {
 }
 
 function toReadTrailer(options: MultiReadOptions): readonly number[] | undefined {
-  const { truncateAfterBytes, firstLines = false, changedSince } = options;
+  const { truncateAfterBytes, firstLines = false, known, changedSince = known && 0 } = options;
   if (truncateAfterBytes === undefined && !firstLines && changedSince === undefined) return undefined;
   const trailer = [truncateAfterBytes ?? 2 ** 31 - 1, Number(firstLines)];
-  return changedSince === undefined ? trailer : [...trailer, Math.floor(changedSince / 2 ** 32), changedSince | 0];
+  if (changedSince !== undefined) trailer.push(Math.floor(changedSince / 2 ** 32), changedSince | 0);
+  for (const word of known ?? []) trailer.push(word);
+  return trailer;
 }

@@ -88,6 +88,11 @@ export interface MultiReadOptions extends RequestOptions {
    * Other servers list all children.
    */
   readonly changedSince?: number;
+  /**
+   * The fingerprints of children that the caller knows. A Reeve coordinator leaves these children out of the listings, and adds
+   * a last result, whose data has a byte for each fingerprint: 1 if a child has it. Other servers do neither.
+   */
+  readonly known?: Int32Array;
   /** Resolves the paths from the server's root, as for the znodes below `/zookeeper` that describe the server. */
   readonly ignoreChroot?: boolean;
 }

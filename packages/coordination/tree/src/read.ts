@@ -11,6 +11,7 @@ import {
   type Writer,
 } from '@reeve/wire';
 import { aclBypass, maskedAcl, permits, userName } from './access.ts';
+import { KnownChildren } from './known-children.ts';
 import type { Requester } from './prepare.ts';
 import type { Tree } from './tree.ts';
 import type { WatcherId, Watches } from './watches.ts';
@@ -28,6 +29,8 @@ export interface ReadContext {
   readonly firstLines?: boolean;
   /** Set within a multiRead that lists only the children that have changed since this zxid. */
   readonly changedSince?: number;
+  /** The children that such a listing leaves out. */
+  readonly known?: KnownChildren | undefined;
 }
 
 /** The operations that read the tree. They change only the client's own watches. */
@@ -122,8 +125,8 @@ function readData(reading: ReadContext, request: RequestOf<'getData'>): ErrorNam
   return undefined;
 }
 
-/** `ordered-children`: a listing is in the order of creation. */
-const FEATURES = ['ordered-children'];
+/** `ordered-children`: a listing is in the order of creation. `known-children`: it can leave out those that the client knows. */
+const FEATURES = ['ordered-children', 'known-children'];
 
 function readCapacity(reading: ReadContext): ErrorName | undefined {
   const { capacityBytes = Number.POSITIVE_INFINITY } = reading;
@@ -131,8 +134,8 @@ function readCapacity(reading: ReadContext): ErrorName | undefined {
 }
 
 /** Facts about this server are not part of the replicated state, so their znodes are not stored, listed or watched. */
-function writeVirtual({ writer }: ReadContext, text: string): undefined {
-  const data = Buffer.from(text);
+function writeVirtual({ writer }: ReadContext, content: string | Buffer): undefined {
+  const data = typeof content === 'string' ? Buffer.from(content) : content;
   const times = { czxid: 0, mzxid: 0, pzxid: 0, ctime: 0, mtime: 0 };
   const versions = { version: 0, cversion: 0, aversion: 0 };
   const stat = { ...times, ...versions, ephemeralOwner: NO_SESSION, dataLength: data.length, numChildren: 0 };
@@ -157,7 +160,7 @@ function listChildren(reading: ReadContext, request: RequestOf<'getChildren'>): 
   if (typeof znode === 'string') return znode;
   if (request.watch) reading.watches.armOnce(reading.requester.id, request.path, 'children');
   if (reading.changedSince === undefined) znode.writeChildNames(reading.writer);
-  else znode.writeChangedChildNames(reading.writer, reading.changedSince);
+  else znode.writeChangedChildNames(reading.writer, reading.changedSince, reading.known);
   return znode;
 }
 
@@ -205,7 +208,8 @@ function readMulti(context: ReadContext, parts: RequestOf<'multiRead'>): undefin
   const { writer } = context;
   const { truncateAfterBytes = MULTI_READ_BYTES_MAX, firstLines, changedSince } = parts;
   const withLines = firstLines === true ? { ...context, firstLines } : context;
-  const reading = changedSince === undefined ? withLines : { ...withLines, changedSince };
+  const known = parts.known && new KnownChildren(parts.known);
+  const reading = changedSince === undefined ? withLines : { ...withLines, changedSince, known };
   const lengthMax = writer.length + Math.min(Math.max(0, truncateAfterBytes), MULTI_READ_BYTES_MAX);
   for (const part of parts) {
     const start = writer.length;
@@ -218,6 +222,10 @@ function readMulti(context: ReadContext, parts: RequestOf<'multiRead'>): undefin
     if (refusal === undefined) continue;
     writer.rewind(start);
     writeFailedResult(writer, refusal);
+  }
+  if (known !== undefined) {
+    writeResultHead(writer, 'getData');
+    writeVirtual(context, known.found);
   }
   writeResultsEnd(writer);
 }

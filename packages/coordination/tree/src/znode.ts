@@ -1,5 +1,7 @@
+import { computeFingerprint } from '@reeve/base/fingerprint';
 import { NO_SESSION, type Octets, type SessionId, type Span, sessionId, type Writer } from '@reeve/wire';
 import type { AccessList } from './access-list.ts';
+import type { KnownChildren } from './known-children.ts';
 import type { RecordId } from './store/records.ts';
 import { BASE, EXTENSION, type Lifetime, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
 
@@ -192,11 +194,13 @@ export class Znode implements ZnodeView {
     }
   }
 
-  /** Like `writeChildNames`, for the children whose data or list of children has changed at or after a zxid. */
-  writeChangedChildNames(writer: Writer, sinceZxid: number): void {
+  /** Like `writeChildNames`, for the children whose data or list of children has changed at or after a zxid, except the known ones. */
+  writeChangedChildNames(writer: Writer, sinceZxid: number, known?: KnownChildren): void {
     const changed: ZnodeId[] = [];
-    for (const id of this.#store.children(this.id)) {
+    const { base } = this.#store;
+    for (let id = this.#getWord(EXTENSION.firstChild); id !== 0; id = base.int(id, BASE.next)) {
       const child = new Znode(this.#store, id);
+      if (known?.mark(computeFingerprint(this.#store.nameView(id), child.mzxid))) continue;
       if (child.mzxid >= sinceZxid || child.pzxid >= sinceZxid) changed.push(id);
     }
     writer.int(changed.length);

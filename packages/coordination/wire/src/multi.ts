@@ -48,25 +48,31 @@ export const multiRequest: Codec<readonly MultiPart[]> = partsCodec<MultiPart>(w
 /**
  * The operations of a multiRead. Reeve's client may append two integers: the reply size after which the rest are to be skipped,
  * and 1 to get only the first line of each znode's data. A long may follow: the zxid since which listed children have changed.
+ * The rest are the fingerprints of children to leave out of the listings, as two integers each.
  */
 export type MultiReadRequest = readonly MultiReadPart[] & {
   readonly truncateAfterBytes?: number;
   readonly firstLines?: boolean;
   readonly changedSince?: number;
+  readonly known?: Int32Array;
 };
 
 const readParts = partsCodec<MultiReadPart>(reads);
 const TRAILER_BYTES = 8;
-const ZXID_BYTES = 8;
+/** The size of a zxid, and of a fingerprint. */
+const LONG_BYTES = 8;
 
 export const multiReadRequest: Codec<MultiReadRequest> = {
   ...readParts,
   decode(reader) {
     const parts = readParts.decode(reader);
-    const hasZxid = reader.remaining === TRAILER_BYTES + ZXID_BYTES;
-    if (reader.remaining !== TRAILER_BYTES && !hasZxid) return parts;
-    const options = { truncateAfterBytes: reader.int(), firstLines: reader.int() === 1 };
-    return Object.assign(parts, options, hasZxid && { changedSince: reader.long() });
+    if (reader.remaining < TRAILER_BYTES || reader.remaining % LONG_BYTES !== 0) return parts;
+    const request = Object.assign(parts, { truncateAfterBytes: reader.int(), firstLines: reader.int() === 1 });
+    if (reader.remaining > 0) Object.assign(request, { changedSince: reader.long() });
+    if (reader.remaining === 0) return request;
+    const known = new Int32Array(reader.remaining / Int32Array.BYTES_PER_ELEMENT);
+    for (let at = 0; at < known.length; at += 1) known[at] = reader.int();
+    return Object.assign(request, { known });
   },
 };
 

@@ -39,6 +39,7 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     '': { master: 'c' },
     counts: { master: 'w' },
     'data-version': { master: 'w' },
+    'delay-index': { master: 'cd' },
     full: { master: 'w' },
     'full-queues': { master: 'w' },
     primary: { master: 'w' },

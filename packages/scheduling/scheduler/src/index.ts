@@ -8,6 +8,8 @@ export { ClusterState, type ClusterStateListener, type Folder, type JournalFolde
 export type { GivenBatch } from './cluster/open-batches.ts';
 export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';
 export type { WorkerView } from './cluster/worker-view.ts';
+export { DelayIndex, LOAD_AHEAD_MS } from './delay-index/delay-index.ts';
+export { countRows, decodePage, encodePage, type IndexPage } from './delay-index/index-page.ts';
 export type { FinishedLink } from './durable/cancellations.ts';
 export type { BreakerGate, CircuitChange } from './gates/breaker-gate.ts';
 export type { QueueLimits } from './gates/concurrency-gate.ts';

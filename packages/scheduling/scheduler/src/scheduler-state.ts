@@ -2,10 +2,8 @@ import { unreachable } from '@reeve/base';
 import type { KeyLimits, Refusal, TaskId } from '@reeve/tasks';
 import { HandlerDeclarations } from './backlog/handler-declarations.ts';
 import { KeptRecords } from './backlog/kept-records.ts';
-import type { PackedTask } from './backlog/pending-task.ts';
 import { ReadyQueues } from './backlog/ready-queues.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
-import { TaskPacker } from './backlog/task-packer.ts';
 import { TaskReads } from './backlog/task-reads.ts';
 import { TaskSpecs } from './backlog/task-specs.ts';
 import { WaitingTasks } from './backlog/waiting-tasks.ts';
@@ -14,6 +12,7 @@ import type { ClusterState, ClusterStateListener } from './cluster/cluster-state
 import type { Phase, TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
 import { Deadlines } from './deadlines.ts';
+import { TaskLoader } from './delay-index/task-loader.ts';
 import { Cancellations } from './durable/cancellations.ts';
 import { FamilyRequests } from './durable/family-requests.ts';
 import type { FairShares } from './fairness/fair-shares.ts';
@@ -66,7 +65,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly #clock: { now: number };
   readonly #waiting: WaitingTasks;
   readonly #backlog: TaskBacklog;
-  readonly #packer: TaskPacker;
+  readonly #loader: TaskLoader;
   readonly #readyQueues = new ReadyQueues();
   readonly #workerLoads = new WorkerLoads(this.#readyQueues);
   readonly #gates: Gates;
@@ -76,8 +75,6 @@ export class SchedulerState implements ClusterStateListener {
   /** Waiting tasks that this master read before this term, and has yet to adopt. */
   readonly #preloaded: PreloadedRecords;
   readonly #declarations = new HandlerDeclarations();
-  /** The tasks that were unpacked since the last plan. A worker may have declared defaults while they were packed. */
-  readonly #unpacked: TaskView[] = [];
   readonly #lastStarts = new LastStarts();
   /** Whether the last plan reached its bound before it had decided anything. */
   #isPlanUnfinished = false;
@@ -98,7 +95,7 @@ export class SchedulerState implements ClusterStateListener {
       mayWaitForParents: (task) => this.#readyQueues.ofTask(task)?.mayWaitForParents === true,
     });
     this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);
-    this.#packer = this.#createPacker();
+    this.#loader = new TaskLoader(cluster);
     this.steps = new LimitedSteps({
       awake: this.#readyQueues.awake,
       gates: this.#gates,
@@ -158,26 +155,12 @@ export class SchedulerState implements ClusterStateListener {
     for (const view of listAdoptedTasks(this.#cluster)) this.reads.checkDefaults(view);
   }
 
-  #createPacker(): TaskPacker {
-    return new TaskPacker({
-      cluster: this.#cluster,
-      backlog: this.#backlog,
-      census: this.census,
-      isReferenced: (view, task) =>
-        this.records.has(task) ||
-        this.#deadlines.has(task) ||
-        this.expiringTasks.has(view) ||
-        this.requests.has(view) ||
-        this.#repairs.isLocked(view.taskId),
-    });
-  }
-
   /** When the next delayed, suspended or rate-limited task or deadline is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
     if (this.#isPlanUnfinished) return this.#clock.now;
     const dueAt = Math.min(
       this.#backlog.dueAt ?? Infinity,
-      this.#packer.dueAt,
+      this.#loader.dueAt,
       this.#gates.dueAt,
       this.#waiting.suspended.dueAt ?? Infinity,
       this.steps.dueAt ?? Infinity,
@@ -207,10 +190,8 @@ export class SchedulerState implements ClusterStateListener {
   plan(limits: PlanLimits, now: number): Plan {
     this.#clock.now = now;
     this.reads.adoptRequested();
-    this.#packer.unpack(now);
-    if (this.#unpacked.length > 0) for (const view of this.#unpacked.splice(0)) this.reads.checkDefaults(view);
+    this.#loader.load(now);
     this.#waiting.wake(now);
-    this.#packer.pack(now);
     const { shares, resources } = this;
     const { awake } = this.#readyQueues;
     const input = {
@@ -322,9 +303,15 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.updateUsage(view);
   }
 
-  taskUnpacked(view: TaskView, packed: PackedTask): void {
-    this.#packer.restore(view, packed);
-    if (!this.#declarations.isEmpty) this.#unpacked.push(view);
+  /** The task continues like an inherited one whose spec is unread. */
+  taskLoaded(view: TaskView, dueAt: number): void {
+    ensurePending(view).notBefore = dueAt;
+    this.census.specWritten(view);
+    this.#waiting.update(view);
+  }
+
+  taskEvicted(view: TaskView): void {
+    this.taskChanged(view, 'waiting');
   }
 
   taskSucceeded(view: TaskView): void {

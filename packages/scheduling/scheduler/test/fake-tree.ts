@@ -17,6 +17,8 @@ export class FakeTree {
   readonly specs = new Map<TaskId, TaskSpec>();
   readonly retries = new Map<TaskId, RetryRecord>();
   readonly #zxids = new Map<TaskId, number>();
+  /** Tasks whose reads carry an `mzxid`, as those of delayed specs do. Only these can enter the delay index. */
+  readonly mzxids = new Map<TaskId, number>();
   #state: SchedulerState | undefined;
 
   /** The scheduler state of the current term, created on first use. */
@@ -94,8 +96,10 @@ export class FakeTree {
   recordsOf({ taskId, requirements, retryUnread }: PendingTask) {
     const spec = this.specs.get(taskId);
     const retry = this.retries.get(taskId);
+    const mzxid = this.mzxids.get(taskId);
     return {
-      ...(requirements === undefined && spec && { spec: found(spec, this.#zxids.get(taskId)) }),
+      ...(requirements === undefined &&
+        spec && { spec: { ...found(spec, this.#zxids.get(taskId)), ...(mzxid && { mzxid }) } }),
       ...(retryUnread && retry && { retry: found(retry) }),
     };
   }

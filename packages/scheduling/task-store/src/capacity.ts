@@ -17,6 +17,7 @@ import {
   ZNODE_HEAP_BYTES,
 } from '@reeve/client';
 import { BUCKET_FOLDERS, JOURNAL_FOLDERS, namespaceAt, namespacesFolder } from '@reeve/tasks';
+import { FEATURES_PATH } from './server-features.ts';
 import {
   addQuotas,
   listQuotaFolders,
@@ -26,9 +27,8 @@ import {
   toStatsRead,
 } from './znode-quotas.ts';
 
-/** Only Reeve's coordinators have these. The first is missing until one has measured its machine. */
+/** Only Reeve's coordinators have it, once one has measured its machine. */
 const CAPACITY_PATH = '/zookeeper/capacity';
-const FEATURES_PATH = '/zookeeper/features';
 
 /** What fits into ZooKeeper's default heap of 1,000 MiB, beside its last 500 transactions. */
 const ZOOKEEPER_CAPACITY_BYTES = 400 * MEBIBYTE;

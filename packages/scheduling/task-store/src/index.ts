@@ -58,6 +58,7 @@ export { readWaitingTasks, type UnreadTask } from './read-waiting-tasks.ts';
 export { RerunStore } from './rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './run-guard.ts';
 export { SensitiveStore } from './sensitive-store.ts';
+export { hasServerFeature } from './server-features.ts';
 export { forwardSignals } from './signal-starts/forward-signals.ts';
 export { decodeStartSignal } from './signal-starts/start-signals.ts';
 export { type SignalledSubmit, submitWithSignal } from './signal-starts/submit-with-signal.ts';

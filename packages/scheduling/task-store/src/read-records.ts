@@ -98,7 +98,7 @@ export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskS
   const stored = bytes > SMALL_TASK_BYTES_MAX ? { ...decoded, bytes } : decoded;
   if (stored.value.notBefore === 0 && !hasDeadline(stored.value)) return stored;
   const times = readOriginalTimes(result);
-  const found = correctClockSkew(times.ctime === stored.ctime ? stored : { ...stored, ctime: times.ctime });
+  const found = correctClockSkew({ ...stored, ctime: times.ctime, mzxid: result.stat.mzxid });
   if (found.kind !== 'found' || !hasDeadline(found.value)) return found;
   const mtime = findRestartTime(found.value, result);
   return found.value.notBefore > mtime ? found : { ...found, value: { ...found.value, notBefore: mtime }, isDue: true };

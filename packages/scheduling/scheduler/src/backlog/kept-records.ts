@@ -1,8 +1,8 @@
-import { type RetryRecord, SPEC_DEFAULTS, type TaskRequirements, type TaskSpec, taskIdTime } from '@reeve/tasks';
+import { type RetryRecord, SPEC_DEFAULTS, type TaskRequirements, type TaskSpec } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import type { PreloadedRecords, WaitingRecords } from '../standby/preloaded-records.ts';
 import { ANY_COMMAND, trimRetry } from '../standby/spec-trimmer.ts';
-import type { PackedTask, PendingTask, StoredSpec } from './pending-task.ts';
+import type { PendingTask, StoredSpec } from './pending-task.ts';
 
 /** The fields of a spec that a pending task or its requirements hold. */
 const HELD = ['work', 'queue', 'priority', 'notBefore', 'submittedAt', 'fairnessKey', 'explicit'] as const;
@@ -34,8 +34,6 @@ const BOOKKEEPING = [
 /** Every other field is copied, so that a new one cannot be forgotten. */
 const NOT_COPIED: ReadonlySet<string> = new Set<keyof TaskSpec>([...HELD, ...REQUIRED, ...IGNORED, ...BOOKKEEPING]);
 
-type HeldFields = Pick<PendingTask, 'tenant' | 'priority' | 'notBefore' | 'submittedAt' | 'isOnceOff' | 'largeBytes'>;
-
 /** What a pending task does not hold of its records. */
 interface Copy extends Pick<StoredSpec, 'czxid' | 'ctime' | 'isDue'> {
   readonly fields: Partial<TaskSpec>;
@@ -52,10 +50,6 @@ export class KeptRecords {
 
   constructor(preloaded: PreloadedRecords) {
     this.#preloaded = preloaded;
-  }
-
-  has(task: PendingTask): boolean {
-    return this.#copies.size > 0 && this.#copies.has(task);
   }
 
   /** Call when the task learns its spec. */
@@ -95,15 +89,7 @@ export class KeptRecords {
   }
 }
 
-/** Returns the records of a packed task. */
-export function toWaitingRecords(packed: PackedTask): WaitingRecords {
-  const { taskId, requirements, tenant, priority, notBefore, submittedAfterS } = packed;
-  const submittedAt = taskIdTime(taskId) + 1_000 * submittedAfterS;
-  const fields = { tenant, priority, notBefore, submittedAt, isOnceOff: false, largeBytes: 0 };
-  return { spec: rebuildSpec(fields, toSpecRequirements(requirements), undefined), retry: undefined };
-}
-
-function rebuildSpec(task: HeldFields, requirements: TaskRequirements, copy: Copy | undefined): StoredSpec {
+function rebuildSpec(task: PendingTask, requirements: TaskRequirements, copy: Copy | undefined): StoredSpec {
   const { queue, handler, repeat } = requirements;
   const fairnessKey = task.tenant?.key;
   const value: TaskSpec = {

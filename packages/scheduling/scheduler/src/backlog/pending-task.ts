@@ -87,6 +87,8 @@ const UNTRIED: AttemptHistory = {
 export interface StoredSpec {
   readonly value: TaskSpec;
   readonly czxid: number;
+  /** The zxid that last wrote it. Known only for a spec with a delay. */
+  readonly mzxid?: number | undefined;
   /** When it was stored, on the coordinators' clock. Its throttle counts from then. */
   readonly ctime?: number | undefined;
   /** Whether `notBefore` only starts its deadlines. Waiting for it on a lagging clock would let later serial tasks pass. */
@@ -95,17 +97,6 @@ export interface StoredSpec {
   readonly requirements?: TaskRequirements;
   /** Its size with its payload. May be absent for a small task. */
   readonly bytes?: number | undefined;
-}
-
-/** The fields of a delayed task without `Details`. */
-export interface PackedTask {
-  readonly taskId: TaskId;
-  readonly requirements: TaskRequirements;
-  readonly tenant: Tenant;
-  readonly arrivedAs: number;
-  readonly priority: number;
-  readonly notBefore: number;
-  readonly submittedAfterS: number;
 }
 
 /** The fields that most waiting tasks do not need. */
@@ -141,8 +132,7 @@ const NO_DETAILS: Readonly<Details> = new Details();
 
 /**
  * The primary's copy of an unfinished task: only the fields that placement needs. There can be millions, and each field
- * costs 8 bytes in every one of them, so a field that only some tasks use belongs in `Details`. Any other
- * field belongs in `PackedTask` too.
+ * costs 8 bytes in every one of them, so a field that only some tasks use belongs in `Details`.
  */
 export class PendingTask {
   readonly taskId: TaskId;
@@ -162,26 +152,6 @@ export class PendingTask {
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;
-  }
-
-  static unpack(packed: PackedTask): PendingTask {
-    const task = new PendingTask(packed.taskId);
-    task.stage = 'delayed';
-    task.requirements = packed.requirements;
-    task.tenant = packed.tenant;
-    task.arrivedAs = toCompactNumber(packed.arrivedAs);
-    task.priority = packed.priority;
-    task.notBefore = packed.notBefore;
-    task.#submittedAfterS = packed.submittedAfterS;
-    return task;
-  }
-
-  /** Returns the fields from which `unpack` creates an equal task. Undefined unless it is delayed and has no details. */
-  pack(): PackedTask | undefined {
-    const { taskId, requirements, tenant, arrivedAs, priority } = this;
-    if (this.stage !== 'delayed' || this.#details !== NO_DETAILS || !requirements || !tenant) return undefined;
-    const { notBefore } = this;
-    return { taskId, requirements, tenant, arrivedAs, priority, notBefore, submittedAfterS: this.#submittedAfterS };
   }
 
   /** The submission time from its id, which breaks ties between equal priorities. Storing it would take 24 bytes. */

@@ -9,7 +9,6 @@ import type { ReadyQueue } from './ready-queue.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
 
-const NONE: readonly never[] = [];
 const ENTERS_FROM: ReadonlySet<Stage> = new Set(['away', 'locked', 'reading', 'reserved']);
 
 /** The waiting tasks, ordered for reading, for becoming due and for starting. */
@@ -17,7 +16,6 @@ export class TaskBacklog {
   readonly shares = new FairShares();
   readonly #unread = new UnreadTasks();
   readonly #delayed = new TimerHeap<PendingTask>(isDelayedUntil);
-  #newlyDelayed: PendingTask[] = [];
   readonly #readyQueues: ReadyQueues;
   readonly #workers: WorkerLoads;
   readonly #gates: Gates;
@@ -43,7 +41,7 @@ export class TaskBacklog {
   /** Adds a waiting task, unless it is in the backlog already. */
   enter(task: PendingTask, now: number): void {
     if (!ENTERS_FROM.has(task.stage)) return;
-    if (task.requirements === undefined || task.retryUnread) return this.#enterUnread(task);
+    if (task.requirements === undefined || task.retryUnread) return this.#enterUnread(task, now);
     const readyQueue = this.#readyQueues.ofTask(task);
     if (task.notBefore <= now) {
       this.#gates.serial.add(task);
@@ -52,21 +50,7 @@ export class TaskBacklog {
     task.stage = 'delayed';
     this.#gates.serial.remove(task);
     readyQueue?.count('delayed', 1);
-    this.restoreDelayed(task);
-  }
-
-  /** Sets the timer of a task that is already counted as delayed. */
-  restoreDelayed(task: PendingTask): void {
     this.#delayed.push(task, task.notBefore);
-    this.#newlyDelayed.push(task);
-  }
-
-  /** Returns the tasks whose timer was set since the last call. They may have left meanwhile. */
-  takeNewlyDelayed(): readonly PendingTask[] {
-    if (this.#newlyDelayed.length === 0) return NONE;
-    const tasks = this.#newlyDelayed;
-    this.#newlyDelayed = [];
-    return tasks;
   }
 
   /** Holds back a task that is not in the backlog. It keeps its position in its serial keys. */
@@ -183,9 +167,10 @@ export class TaskBacklog {
     this.#emptied.clear();
   }
 
-  #enterUnread(task: PendingTask): void {
+  #enterUnread(task: PendingTask, now: number): void {
     this.#unread.add(task);
-    this.#gates.serial.add(task);
+    if (task.requirements === undefined && task.notBefore > now) this.#gates.serial.addWhenDue(task);
+    else this.#gates.serial.add(task);
   }
 }
 

@@ -11,6 +11,7 @@ import { ensurePending } from '../cluster/adopted-tasks.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import { awaitsCancellation, type TaskView } from '../cluster/task-view.ts';
 import type { Deadlines } from '../deadlines.ts';
+import { toIndexEntry } from '../delay-index/delay-index.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { Plan } from '../placement/placement.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
@@ -138,6 +139,7 @@ export class TaskReads {
       this.#incomplete.push({ task, declared, version: this.#declarations.version });
       return 'learned';
     }
+    if (spec?.kind === 'found' && spec.mzxid !== undefined && this.#evict(task, spec)) return 'learned';
     if (retry?.kind === 'found') this.#countRetried(task, retry.value);
     if (retry?.kind === 'found') this.#outcomes.learnRetry(task, retry.value, this.#clock.now);
     if (spec?.kind === 'found') this.#specs.learn(task, spec);
@@ -145,6 +147,15 @@ export class TaskReads {
     else this.#applyRetry(task, findValue(retry), found.signals ?? NONE);
     this.#waiting.checkDeadlines(task);
     return 'learned';
+  }
+
+  /** Moves a task into the delay index, if it is due much later. Returns whether it did. */
+  #evict(task: PendingTask, spec: StoredSpec): boolean {
+    const [view, entry] = [this.#cluster.task(task.taskId), toIndexEntry(task.taskId, spec)];
+    const { isUnreadArrival } = task;
+    if (view === undefined || entry === undefined || !this.#cluster.evict(view, entry, this.#clock.now)) return false;
+    if (isUnreadArrival) this.#specs.submitted.add(entry.queue);
+    return true;
   }
 
   /** Takes the tasks whose specs have to be written. Call `learnCompleted` for each. */

@@ -14,7 +14,7 @@ export function newPending(view: TaskView): PendingTask {
   return task;
 }
 
-/** Lists the unfinished tasks, except those that are still only preloaded, and the packed ones, which count towards no limit. */
+/** Lists the unfinished tasks, except those that are still only preloaded, and those in the delay index, which count towards no limit. */
 export function* listAdoptedTasks(cluster: ClusterState): Iterable<TaskView> {
-  for (const view of cluster.unpackedTasks()) if (view.pending !== undefined || view.phase === 'assigned') yield view;
+  for (const view of cluster.tasks()) if (view.pending !== undefined || view.phase === 'assigned') yield view;
 }

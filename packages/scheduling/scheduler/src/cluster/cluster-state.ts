@@ -10,10 +10,16 @@ import {
   parseSignalName,
   type TaskId,
 } from '@reeve/tasks';
-import type { PackedTask } from '../backlog/pending-task.ts';
+import {
+  type CheckedRows,
+  DelayIndex,
+  type IndexEntry,
+  isConfirmed,
+  type LoadedTask,
+} from '../delay-index/delay-index.ts';
+import type { IndexPage } from '../delay-index/index-page.ts';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
-import { PackedTasks } from './packed-tasks.ts';
-import { type Flag, type Phase, TaskView } from './task-view.ts';
+import { type Flag, isUnfinished, type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
 
 /** Receives changes synchronously and in order. */
@@ -21,8 +27,14 @@ export interface ClusterStateListener {
   taskChanged(view: TaskView, before: Phase): void;
   /** Follows `taskChanged` if the new status is known to be a success without a retention time of its own. */
   taskSucceeded?(view: TaskView): void;
-  /** A packed task has a view again. Nothing about the task has changed. */
-  taskUnpacked?(view: TaskView, packed: PackedTask): void;
+  /** A task has left the delay index, and has a view again. It is not due before `dueAt`. */
+  taskLoaded?(view: TaskView, dueAt: number): void;
+  /** A task has entered the delay index. Its view is now that of an absent task. */
+  taskEvicted?(view: TaskView): void;
+  /** The primary has stored a page of the delay index. */
+  pageWritten?(page: IndexPage): void;
+  /** Follows the other calls for an event that has created or rewritten a task's spec. */
+  specStored?(view: TaskView, mzxid: number): void;
   /** A task's spec was rewritten. */
   specWritten?(view: TaskView): void;
   /** A task's retry record was written. */
@@ -81,8 +93,8 @@ const noListener: ClusterStateListener = {
 export class ClusterState {
   readonly #layout: Layout;
   readonly #buckets: readonly Map<TaskId, TaskView>[] = Array.from({ length: BUCKETS }, () => new Map());
-  /** Waiting tasks that have no view until they are looked up. Only a primary packs tasks. */
-  readonly #packed = new PackedTasks();
+  /** The waiting tasks that have no view, because they are due much later. Any event about one gives it a view again. */
+  readonly index: DelayIndex;
   readonly #workers = new Map<string, WorkerView>();
   /** Second assignments by task. Empty while invariant I3 holds. */
   readonly #doubles = new Map<TaskId, Set<string>>();
@@ -96,8 +108,9 @@ export class ClusterState {
    */
   #markingWorkerId: string | undefined;
 
-  constructor(layout: Layout) {
+  constructor(layout: Layout, index = new DelayIndex()) {
     this.#layout = layout;
+    this.index = index;
   }
 
   /** Detaches the listener and drops the batches, at the end of a term. */
@@ -132,56 +145,61 @@ export class ClusterState {
     return this.#workers;
   }
 
+  /** Undefined also for a task in the delay index. */
   task(taskId: TaskId): TaskView | undefined {
-    const view = this.#bucket(taskId)?.get(taskId);
-    if (view !== undefined) return view;
-    const packed = this.#packed.take(taskId);
-    return packed && this.#unpack(packed);
+    return this.#bucket(taskId)?.get(taskId);
   }
 
-  /** Yields every known task in arbitrary order, which unpacks all of them. */
+  /** Yields every task with a view, in arbitrary order. */
   *tasks(): Iterable<TaskView> {
-    for (const [bucket, views] of this.#buckets.entries()) {
-      this.#unpackBucket(bucket);
-      yield* views.values();
-    }
-  }
-
-  /** Like `tasks`, but skips the packed ones. */
-  *unpackedTasks(): Iterable<TaskView> {
     for (const views of this.#buckets) yield* views.values();
   }
 
-  /** Lists the id of every known task in arbitrary order. */
+  /** Lists the id of every task with a view, which includes all children, in arbitrary order. */
   listTaskIds(): TaskId[] {
-    return this.#buckets.flatMap((views, bucket) => [...views.keys(), ...this.#packed.listIds(bucket)]);
+    return this.#buckets.flatMap((views) => [...views.keys()]);
   }
 
-  /** Replaces a view by a row of a table, if it can be rebuilt from that. Returns whether it did. */
-  pack(view: TaskView, packed: PackedTask): boolean {
-    if (!view.hasOnlySpec || !this.#packed.add(packed)) return false;
+  isUnfinished(taskId: TaskId): boolean {
+    return isUnfinished(this.task(taskId)) || this.index.has(taskId);
+  }
+
+  hasSpec(taskId: TaskId): boolean {
+    return this.task(taskId)?.hasSpec ?? this.index.has(taskId);
+  }
+
+  /** Replaces a view by a row of the delay index, if the task qualifies. `entry` must be current. Returns whether it did. */
+  evict(view: TaskView, entry: IndexEntry, now: number): boolean {
+    if (!view.hasOnlySpec || !this.index.add(entry, now)) return false;
+    view.setFlag('hasSpec', 'gone');
     this.#bucket(view.taskId)?.delete(view.taskId);
+    this.listener.taskEvicted?.(view);
     return true;
   }
 
-  /** No packed task is due earlier. Infinite if there is none. */
-  get packedDueAt(): number {
-    return this.#packed.dueAt;
+  /** Gives a view to a task that was taken from the delay index. */
+  load({ taskId, dueAt }: LoadedTask): TaskView {
+    const view = this.#addView(taskId);
+    view.setFlag('hasSpec', 'there');
+    this.listener.taskLoaded?.(view, dueAt);
+    return view;
   }
 
-  /** Unpacks all tasks that are due at `now`. */
-  unpackDue(now: number): void {
-    while (this.#packed.dueAt <= now) this.unpackEarliest(now);
+  /** Applies a page of the delay index before the buckets are listed, which checks its rows. */
+  addPage(name: string, page: IndexPage | undefined): void {
+    if (page !== undefined) this.index.addUnchecked(page, this.#buckets);
+    this.index.markStored(name, page);
   }
 
-  /** Unpacks a bounded number of the tasks that are due by `time`. Repeated calls advance `packedDueAt` beyond it. */
-  unpackEarliest(time: number): void {
-    for (const packed of this.#packed.takeEarliest(time)) this.#unpack(packed);
+  /** Applies a page of the delay index while no event is missing. */
+  followPage(name: string, page: IndexPage | undefined): void {
+    if (page !== undefined) this.listener.pageWritten?.(page);
+    this.index.markStored(name, page);
   }
 
   /** Applies one watch event. */
   apply(
-    { type, path }: Pick<WatchedEvent, 'type' | 'path'>,
+    { type, path, zxid }: Pick<WatchedEvent, 'type' | 'path'> & { readonly zxid?: number },
     parsed: PathKind | undefined = this.#layout.locate(path),
   ): void {
     if (parsed === undefined) return this.#applyToJournal({ type, path });
@@ -191,13 +209,14 @@ export class ClusterState {
         // No marked transaction creates a task. So a folder that was written once, by hand, misleads only briefly.
         if (location.kind === 'task') this.#markingWorkerId = undefined;
         this.#created(location);
+        if (location.kind === 'task') this.#specStored(location.taskId, zxid);
         if (location.kind === 'retry') this.#written(location);
         if (location.kind === 'status' && this.#markingWorkerId !== undefined) this.#succeeded(location.taskId);
         return this.#endBatched(location);
       case 'deleted':
         return this.#deleted(location);
       case 'data_changed':
-        if (location.kind === 'task') this.#specWritten(location.taskId);
+        if (location.kind === 'task') this.#specWritten(location.taskId, zxid);
         if (location.kind === 'assignments')
           this.#markingWorkerId = this.#markingWorkerId === location.workerId ? undefined : location.workerId;
         return this.#written(location);
@@ -209,15 +228,19 @@ export class ClusterState {
   /**
    * Applies a folder listing. Call it as soon as the reply arrives: the client delivers replies and events in server
    * order, so earlier events are older than the listing, and later ones are newer.
+   *
+   * @param checked the rows of the delay index that were sent with the listing of a bucket of tasks
    */
-  list(folder: Folder | JournalFolder, names: readonly string[]): void {
+  list(folder: Folder | JournalFolder, names: readonly string[], checked?: CheckedRows): void {
     // A lost connection may have cut off the second mark. No reply arrives between the events of one transaction.
     this.#markingWorkerId = undefined;
     if (isJournalFolder(folder)) return this.#listJournals(folder, names);
-    if (folder.kind === 'task') this.#unpackBucket(folder.bucket);
+    if (folder.kind === 'task') this.index.keepConfirmed(folder.bucket, checked);
     const present = new Set(names);
     for (const name of this.#known(folder)) {
-      if (!present.has(name)) this.#deleted(toPathKind(folder, name));
+      // A task may have been loaded since its row was sent.
+      if (!present.has(name) && !(checked && isConfirmed(checked, name as TaskId)))
+        this.#deleted(toPathKind(folder, name));
     }
     for (const name of names) {
       if (!isInOwnBucket(folder, name)) continue;
@@ -351,9 +374,15 @@ export class ClusterState {
     }
   }
 
-  #specWritten(taskId: TaskId): void {
-    const view = this.task(taskId);
+  #specWritten(taskId: TaskId, zxid: number | undefined): void {
+    const view = this.#findOrLoad(taskId);
     if (view !== undefined) this.listener.specWritten?.(view);
+    this.#specStored(taskId, zxid);
+  }
+
+  #specStored(taskId: TaskId, zxid: number | undefined): void {
+    const view = this.listener.specStored && this.task(taskId);
+    if (view !== undefined && zxid !== undefined) this.listener.specStored?.(view, zxid);
   }
 
   #succeeded(taskId: TaskId): void {
@@ -362,7 +391,7 @@ export class ClusterState {
   }
 
   #setFlag(taskId: TaskId, flag: Flag, now: 'there' | 'gone'): void {
-    const view = now === 'there' ? this.#ensureView(taskId) : this.task(taskId);
+    const view = now === 'there' ? this.#ensureView(taskId) : this.#findOrLoad(taskId);
     if (view === undefined || view[flag] === (now === 'there')) return;
     const before = view.phase;
     view.setFlag(flag, now);
@@ -438,7 +467,7 @@ export class ClusterState {
   }
 
   #ensureView(taskId: TaskId): TaskView | undefined {
-    return this.task(taskId) ?? this.#addView(detachString(taskId));
+    return this.#findOrLoad(taskId) ?? this.#addView(detachString(taskId));
   }
 
   #addView(taskId: TaskId): TaskView {
@@ -447,15 +476,11 @@ export class ClusterState {
     return view;
   }
 
-  #unpack(packed: PackedTask): TaskView {
-    const view = this.#addView(packed.taskId);
-    view.setFlag('hasSpec', 'there');
-    this.listener.taskUnpacked?.(view, packed);
-    return view;
-  }
-
-  #unpackBucket(bucket: number): void {
-    for (const packed of this.#packed.takeBucket(bucket)) this.#unpack(packed);
+  #findOrLoad(taskId: TaskId): TaskView | undefined {
+    const view = this.task(taskId);
+    if (view !== undefined) return view;
+    const indexed = this.index.take(taskId);
+    return indexed && this.load(indexed);
   }
 }
 

@@ -6,7 +6,7 @@ export type Phase =
   /** It has no spec. A cancellation request or other leftover may still exist. */
   'absent' | 'waiting' | 'assigned' | 'finished';
 
-/** One bit for each znode of a task, because every master holds a view of every task. */
+/** One bit for each znode of a task, because every master can hold millions of views. */
 const BITS = {
   hasSpec: 1,
   finished: 2,
@@ -32,10 +32,7 @@ export interface Counter {
   tasks: number;
 }
 
-/**
- * Which znodes of one task exist. Only the cluster state changes those flags. Packing replaces the view of a delayed task,
- * so a part that keeps such a view or its pending task must be in the `isReferenced` check of `SchedulerState`.
- */
+/** Which znodes of one task exist. Only the cluster state changes those flags. */
 export class TaskView {
   readonly taskId: TaskId;
   #flags = 0;

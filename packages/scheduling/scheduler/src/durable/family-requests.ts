@@ -21,10 +21,6 @@ export class FamilyRequests {
     this.#find = find;
   }
 
-  has(view: TaskView): boolean {
-    return this.#stages.has(view);
-  }
-
   /** Call after every change of a task, and for each task at the start of a term. */
   taskChanged(view: TaskView, before: Phase): void {
     if (this.#stages.size === 0 && !view.hasRequest) return;

@@ -1,4 +1,4 @@
-import { Heap } from '@reeve/base';
+import { Heap, TimerHeap } from '@reeve/base';
 import { debounceLimitKey, isDebounceLimitKey, isSerialKey, type TaskId } from '@reeve/tasks';
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import type { PendingTask } from '../backlog/pending-task.ts';
@@ -17,6 +17,7 @@ export class SerialGate implements Gate {
   readonly #keepersByKey = new Map<string, Heap<PendingTask>>();
   /** Tasks whose spec is unread. Any of them may have a serial key, so they hold back serial tasks that arrived later. */
   readonly #unread = new NearlySortedQueue<PendingTask>((a, b) => a.arrivedAs < b.arrivedAs);
+  readonly #unreadUntilDue = new TimerHeap<PendingTask>(isUnread);
   /** The keys whose first task waits for such reads, with its arrival number. */
   readonly #awaitingReads = new Map<string, number>();
   readonly #blocked: BlockedTasks;
@@ -46,12 +47,19 @@ export class SerialGate implements Gate {
     }
   }
 
+  /** Adds a task whose spec is unread, but which is known not to be due before its `notBefore`. */
+  addWhenDue(task: PendingTask): void {
+    this.#unreadUntilDue.push(task, task.notBefore);
+  }
+
   /** Handles a task that has stopped waiting or is delayed. */
   remove({ keys }: PendingTask): void {
     for (const key of keys) if (isSerialKey(key) && this.findNext(key) !== undefined) this.#blocked.open(key);
   }
 
-  wake(): void {
+  wake(now: number): void {
+    for (let task = this.#unreadUntilDue.takeDue(now); task !== undefined; task = this.#unreadUntilDue.takeDue(now))
+      this.#unread.push(task);
     const firstUnread = this.#firstUnread();
     if (firstUnread === this.#readUpTo) return;
     this.#readUpTo = firstUnread;
@@ -93,11 +101,15 @@ export class SerialGate implements Gate {
 
   #firstUnread(): number {
     for (let first = this.#unread.peek(); first !== undefined; first = this.#unread.peek()) {
-      if (first.requirements === undefined && first.stage !== 'away') return first.arrivedAs;
+      if (isUnread(first)) return first.arrivedAs;
       this.#unread.pop();
     }
     return Number.POSITIVE_INFINITY;
   }
+}
+
+function isUnread({ requirements, stage }: PendingTask): boolean {
+  return requirements === undefined && stage !== 'away';
 }
 
 function isInLine({ stage }: PendingTask): boolean {

@@ -59,11 +59,6 @@ export class ExpiringTasks {
     this.#policies.set(view, { ...(retainMs && { retainMs }), joinedUntil, isWorkflow });
   }
 
-  /** Whether it refers to the view of an unfinished task. */
-  has(view: TaskView): boolean {
-    return this.#policies.has(view) || this.#held.has(view);
-  }
-
   /** Whether the task's spec has a retention time, which counts from its status. */
   needsStatus(view: TaskView): boolean {
     return this.#policies.get(view)?.retainMs !== undefined;

@@ -56,23 +56,23 @@ export class BacklogStatistics {
 
   /** Number of waiting and running tasks. */
   get unfinished(): number {
-    const { readyQueues, suspended, workerLoads } = this.#options;
+    const { cluster, readyQueues, suspended, workerLoads } = this.#options;
     const { unread, ready, parked } = this.counts;
-    let count = unread + ready + parked + readyQueues.totals.delayed + suspended.count;
+    let count = unread + ready + parked + readyQueues.totals.delayed + cluster.index.size + suspended.count;
     for (const { worker } of workerLoads.all()) count += worker.tasks.size;
     return count;
   }
 
   /** The backlog of each queue that has tasks or workers. */
   get queues(): readonly QueueBacklog[] {
-    const { readyQueues, workerLoads } = this.#options;
-    return summarizeBacklogs(workerLoads.all(), readyQueues.all());
+    const { cluster, readyQueues, workerLoads } = this.#options;
+    return summarizeBacklogs(workerLoads.all(), readyQueues.all(), cluster.index.queues.all());
   }
 
   /** Counts the ready, delayed and parked tasks of one queue. */
   countWaiting(queue: string): number {
-    const { readyQueues } = this.#options;
-    let count = 0;
+    const { cluster, readyQueues } = this.#options;
+    let count = cluster.index.queues.count(queue);
     for (const { ready, delayed, parked } of readyQueues.ofQueue(queue)) count += ready + delayed + parked;
     return count;
   }
@@ -83,6 +83,7 @@ export class BacklogStatistics {
     return surveyQueues({
       missingChanges: census.listMissingChanges(),
       readyQueues: readyQueues.all(),
+      indexed: cluster.index.queues.all(),
       suspended: suspended.tasks(),
       loads: [...workerLoads.all()],
       pendingOf: (taskId) => cluster.task(taskId)?.pending,

@@ -27,10 +27,6 @@ export class HandedBackTasks {
     return Array.from(this.#counters.values(), ({ queue, change, tasks }) => ({ queue, change, tasks }));
   }
 
-  has(view: TaskView): boolean {
-    return this.#tasks.has(view);
-  }
-
   /** Takes the current retry record of a waiting task. */
   learn(view: TaskView, queue: string, retry: RetryRecord | undefined): void {
     this.#forget(view);

@@ -16,10 +16,6 @@ export class PinnedTasks {
     return Array.from(this.#counters.values(), ({ pin, tasks }) => ({ ...pin, tasks }));
   }
 
-  has(view: TaskView): boolean {
-    return this.#tasks.has(view);
-  }
-
   learn(view: TaskView, spec: TaskSpec): void {
     this.forget(view);
     const pin = findPin(spec);

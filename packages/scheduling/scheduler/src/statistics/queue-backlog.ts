@@ -1,4 +1,5 @@
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import type { QueueCount } from '../delay-index/queue-numbers.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** The waiting tasks of one queue whose specs have been read. */
@@ -16,11 +17,13 @@ export interface QueueBacklog {
 export function summarizeBacklogs(
   loads: Iterable<WorkerLoad>,
   readyQueues: Iterable<ReadyQueue>,
+  indexed: Iterable<QueueCount>,
 ): readonly QueueBacklog[] {
   const found = new Map<string, QueueBacklog>();
   for (const { record } of loads) {
     for (const queue of record.queues) found.set(queue, { queue, ready: 0, delayed: 0, parked: 0 });
   }
+  for (const { queue, tasks } of indexed) found.set(queue, { queue, ready: 0, delayed: tasks, parked: 0 });
   for (const { requirements, ready, delayed, parked } of readyQueues) {
     const { queue } = requirements;
     const known = found.get(queue) ?? { queue, ready: 0, delayed: 0, parked: 0 };

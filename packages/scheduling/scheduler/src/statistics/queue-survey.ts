@@ -8,6 +8,7 @@ import {
 } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import type { QueueCount } from '../delay-index/queue-numbers.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
@@ -30,6 +31,8 @@ export interface QueueSurvey {
 
 export interface SurveySources {
   readonly readyQueues: Iterable<ReadyQueue>;
+  /** The tasks in the delay index. */
+  readonly indexed: Iterable<QueueCount>;
   readonly suspended: Iterable<PendingTask>;
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
@@ -43,6 +46,7 @@ export interface SurveySources {
 /** Scans every ready, suspended and running task, so call it only occasionally. */
 export function surveyQueues({
   readyQueues,
+  indexed,
   suspended,
   loads,
   pendingOf,
@@ -71,6 +75,7 @@ export function surveyQueues({
       if (requirements !== undefined) ensureSurvey(requirements.queue).running += 1;
     }
   }
+  for (const { queue, tasks } of indexed) ensureSurvey(queue).delayed += tasks;
   for (const { requirements } of suspended)
     if (requirements !== undefined) ensureSurvey(requirements.queue).delayed += 1;
   const workers = loads.map(({ record, tasks }) => ({ record, assigned: tasks }));

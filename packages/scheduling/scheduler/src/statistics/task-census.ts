@@ -72,7 +72,7 @@ export class TaskCensus {
   /** @param cluster its tasks are scanned in the first round. By then, none may have a counter of an earlier term. */
   constructor(cluster: ClusterState) {
     this.#cluster = cluster;
-    this.#inherited = cluster.unpackedTasks();
+    this.#inherited = cluster.tasks();
   }
 
   /** When the last round becomes outdated. 0 if it is. */
@@ -142,25 +142,10 @@ export class TaskCensus {
     if (view.counter !== undefined && view.hasSpec) this.#count(view, view.counter.queue, { state: 'succeeded' });
   }
 
-  /** Whether `restoreDelayed` would restore all that the census knows about a task. */
-  canRestore(view: TaskView, queue: string, until: number): boolean {
-    const { counter, countedForMs } = view;
-    const isDelayed = counter?.state === 'delayed' && counter.queue === queue;
-    if (!isDelayed || countedForMs !== toCountedForMs(view, until)) return false;
-    return !this.#pinned.has(view) && !this.#handedBack.has(view);
-  }
-
-  /** Takes the new view of a task that is already counted as delayed. */
-  restoreDelayed(view: TaskView, queue: string, until: number): void {
-    view.counter = this.#findCounter(queue, 'delayed');
-    this.#setTimer(view, until);
-  }
-
   /** Begins a round. The previous one must be complete. */
   beginRound(now: number): CensusRound {
     for (const view of this.#inherited) if (view.counter === undefined) this.#invalidate(view, undefined);
     this.#inherited = [];
-    this.#cluster.unpackDue(now);
     for (let view = this.#timers.takeDue(now); view !== undefined; view = this.#timers.takeDue(now))
       this.#count(view, (view.counter as Counter).queue, { state: 'ready' });
     this.#handedBack.expire(now);
@@ -204,15 +189,14 @@ export class TaskCensus {
       }
       if (counters.size === 0) this.#counters.delete(queue);
     }
+    for (const { queue, tasks } of this.#cluster.index.queues.all())
+      addToTallies(tallies, { queue, state: 'delayed' }, tasks);
     return tallies;
   }
 
   #count(view: TaskView, queue: string, { state, until }: CountedAs): void {
     this.#move(view, this.#findCounter(queue, state));
-    if (until !== undefined) this.#setTimer(view, until);
-  }
-
-  #setTimer(view: TaskView, until: number): void {
+    if (until === undefined) return;
     view.countedForMs = toCountedForMs(view, until);
     this.#timers.push(view, until);
   }

@@ -3,11 +3,11 @@
  * coordinators list znodes in the order of their creation, which puts the late ones at the end of each bucket.
  */
 
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Coordination } from '@reeve/client';
+import { hasServerFeature } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { ScanOptions } from './task-scan.ts';
 
-const FEATURES_PATH = '/zookeeper/features';
 /** How far a submitter's clock may be ahead of the coordinators'. */
 const CLOCK_SKEW_MS = 1_000;
 
@@ -22,16 +22,10 @@ export async function findLateTasks(client: Coordination, query: LateQuery): Pro
   const lists = query.lists.filter((taskIds) => taskIds.length > 0);
   if (lists.length === 0) return [];
   const [isOrdered, ...tails] = await Promise.all([
-    listsInOrder(client, query.request),
+    hasServerFeature(client, 'ordered-children', query.request),
     ...lists.map((taskIds) => findTail(client, taskIds, query)),
   ]);
   return (isOrdered ? tails : lists).flat();
-}
-
-/** False on Apache ZooKeeper. */
-async function listsInOrder(client: Coordination, request: RequestOptions): Promise<boolean> {
-  const [found] = await client.multiRead([{ op: 'getData', path: FEATURES_PATH }], { ...request, ignoreChroot: true });
-  return found !== undefined && 'data' in found && String(found.data).split('\n').includes('ordered-children');
 }
 
 /** Steps back from the end in doubling strides. A bucket without a late task costs one read. */

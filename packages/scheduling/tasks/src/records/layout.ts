@@ -91,6 +91,8 @@ export class Layout {
   readonly fullQueues: string;
   /** The number of tasks by queue and state, as the primary last published it. */
   readonly counts: string;
+  /** Holds the pages of the index of tasks that are due much later. */
+  readonly delayIndex: string;
   /** Holds the version of the namespace's data. */
   readonly dataVersion: string;
   /** Exists in a namespace that was restored from a backup, and records when. */
@@ -131,6 +133,7 @@ export class Layout {
     this.full = `${root}/full`;
     this.fullQueues = `${root}/full-queues`;
     this.counts = `${root}/counts`;
+    this.delayIndex = `${root}/delay-index`;
     this.dataVersion = `${root}/data-version`;
     this.restored = `${root}/restored`;
     this.blobs = `${root}/blobs`;

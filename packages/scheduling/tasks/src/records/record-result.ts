@@ -9,6 +9,8 @@ export type RecordResult<T> =
       /** When the znode was created, in milliseconds since the epoch on the coordinators' clock. */
       readonly ctime: number;
       readonly version: number;
+      /** The zxid that last wrote a spec with a delay. */
+      readonly mzxid?: number;
       /** Set for a spec that was due when it was written, whatever the reader's clock says. */
       readonly isDue?: boolean;
       /** The size of a large spec, with its payload in the blob store. */

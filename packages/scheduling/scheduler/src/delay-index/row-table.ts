@@ -1,0 +1,125 @@
+import { FINGERPRINT_WORDS } from '@reeve/base/fingerprint';
+import { hashIdWords, ID_WORDS } from './id-words.ts';
+
+/** The position of each field in a row of 32-bit words. The id comes first. */
+export const ROW = {
+  fingerprint: ID_WORDS,
+  /** Seconds since the epoch, unsigned and rounded down. */
+  dueAtS: ID_WORDS + FINGERPRINT_WORDS,
+  /** The number of the queue in the lower half. In memory, the upper half has the tag of the page that stores the row. */
+  queueAndPage: ID_WORDS + FINGERPRINT_WORDS + 1,
+} as const;
+
+export const ROW_WORDS = ROW.queueAndPage + 1;
+
+const ROWS_MIN = 8;
+const GROWTH = 1.25;
+
+/** Rows in one typed array, with a hash table by id. The rows that a page stores come first, so the others need no search. */
+export class RowTable {
+  words: Int32Array<ArrayBuffer> = new Int32Array(0);
+  size = 0;
+  /** The number of rows that a page stores. */
+  stored = 0;
+  /** Positions of rows, counted from 1, with linear probing. */
+  #slots: Int32Array<ArrayBuffer> = new Int32Array(1);
+
+  clone(): RowTable {
+    const copy = new RowTable();
+    copy.words = this.words.slice(0, this.size * ROW_WORDS);
+    copy.size = this.size;
+    copy.stored = this.stored;
+    copy.#slots = this.#slots.slice();
+    return copy;
+  }
+
+  /** Returns the position of the row with the id at `start`, or -1. */
+  find(source: Int32Array, start: number): number {
+    return (this.#slots[this.#findSlot(source, start)] as number) - 1;
+  }
+
+  /** Whether a row has the same fingerprint as the row at `start`. */
+  isSameVersion(at: number, source: Int32Array, start: number): boolean {
+    const own = at * ROW_WORDS + ROW.fingerprint;
+    const other = start + ROW.fingerprint;
+    return this.words[own] === source[other] && this.words[own + 1] === source[other + 1];
+  }
+
+  /** Copies the row at `start`, whose id must be new. Returns its position. */
+  add(source: Int32Array, start: number): number {
+    if (this.size * ROW_WORDS === this.words.length) this.#resize();
+    const at = this.size;
+    for (let word = 0; word < ROW_WORDS; word += 1) this.words[at * ROW_WORDS + word] = source[start + word] as number;
+    this.#slots[this.#findSlot(source, start)] = at + 1;
+    this.size += 1;
+    return at;
+  }
+
+  /** May move this row and one that is not stored. */
+  markStored(at: number): void {
+    if (at < this.stored) return;
+    this.#swap(at, this.stored);
+    this.stored += 1;
+  }
+
+  /** Moves only later rows, so a loop from the end may remove rows. */
+  remove(at: number): void {
+    const isStored = at < this.stored;
+    if (isStored) this.stored -= 1;
+    if (isStored) this.#swap(at, this.stored);
+    this.#swap(isStored ? this.stored : at, this.size - 1);
+    this.size -= 1;
+    this.#clearSlot(this.#findSlot(this.words, this.size * ROW_WORDS));
+    if (this.words.length > 2 * Math.max(ROWS_MIN, this.size) * ROW_WORDS) this.#resize();
+  }
+
+  /** `transfer` frees the old memory at once, without waiting for a garbage collection. */
+  #resize(): void {
+    const rows = Math.max(ROWS_MIN, Math.ceil(this.size * GROWTH));
+    this.words = new Int32Array(this.words.buffer.transfer(rows * ROW_WORDS * Int32Array.BYTES_PER_ELEMENT));
+    const slots = 2 ** Math.ceil(Math.log2(rows * GROWTH));
+    if (slots === this.#slots.length) return;
+    this.#slots = new Int32Array(this.#slots.buffer.transfer(slots * Int32Array.BYTES_PER_ELEMENT)).fill(0);
+    for (let at = 0; at < this.size; at += 1) this.#slots[this.#findSlot(this.words, at * ROW_WORDS)] = at + 1;
+  }
+
+  #swap(a: number, b: number): void {
+    if (a === b) return;
+    const { words } = this;
+    const slotOfA = this.#findSlot(words, a * ROW_WORDS);
+    this.#slots[this.#findSlot(words, b * ROW_WORDS)] = a + 1;
+    this.#slots[slotOfA] = b + 1;
+    for (let word = 0; word < ROW_WORDS; word += 1) {
+      const value = words[a * ROW_WORDS + word] as number;
+      words[a * ROW_WORDS + word] = words[b * ROW_WORDS + word] as number;
+      words[b * ROW_WORDS + word] = value;
+    }
+  }
+
+  /** Returns the slot of an id, or else the free slot for it. */
+  #findSlot(source: Int32Array, start: number): number {
+    const { words } = this;
+    const mask = this.#slots.length - 1;
+    for (let slot = hashIdWords(source, start) & mask; ; slot = (slot + 1) & mask) {
+      const own = ((this.#slots[slot] as number) - 1) * ROW_WORDS;
+      if (own < 0) return slot;
+      let word = ID_WORDS - 1;
+      while (word >= 0 && words[own + word] === source[start + word]) word -= 1;
+      if (word < 0) return slot;
+    }
+  }
+
+  /** Moves later entries into the gap, so that every probe still reaches them. */
+  #clearSlot(slot: number): void {
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    let gap = slot;
+    for (let next = (gap + 1) & mask; slots[next] !== 0; next = (next + 1) & mask) {
+      const home = hashIdWords(this.words, ((slots[next] as number) - 1) * ROW_WORDS) & mask;
+      if (((next - home) & mask) < ((next - gap) & mask)) continue;
+      slots[gap] = slots[next] as number;
+      gap = next;
+    }
+    slots[gap] = 0;
+  }
+}

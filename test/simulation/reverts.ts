@@ -698,12 +698,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'far-tasks',
     rules: ['progress'],
   },
-  'index-rows-unchecked': {
-    bug: 'a new master keeps the row of a deleted task, and counts it',
-    patches: [{ find: 'checked?.found[sent] !== 1 ||', replace: 'checked === undefined ||' }],
-    profile: 'far-tasks',
-    rules: ['counts'],
-  },
   'start-ends-with-session': {
     bug: 'a master exits if its session expires while it joins the election',
     patches: [{ find: "'session_over', 'throttled_op',", replace: "'throttled_op'," }],

@@ -209,7 +209,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   worker_session_lost: CHECK_WORKER,
   worker_session_not_ended: CHECK_COORDINATOR,
   worker_settings_unusable: FIX_CONFIG,
-  delay_index_unwritten: 'For `no_auth`, repeat a `reeve access grant` with the current version. Otherwise free memory.',
+  delay_index_unwritten:
+    'For `no_auth`, repeat a `reeve access grant` with the current version. Otherwise free memory.',
   counts_unpublished: 'For `no_auth`, repeat a `reeve access grant` with the current version. Otherwise free memory.',
   worker_unreadable: FIX_RECORD,
   zombies_possible: 'Start the container with an init process, for example `docker run --init`.',

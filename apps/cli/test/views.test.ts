@@ -124,6 +124,10 @@ describe('formatOverview()', () => {
     expect(formatOverview({ ...overview, counts: 'estimated' }, output, now)).toContain(
       '1,200 waiting  4 running  ~7 succeeded  ~1 failed',
     );
+    const estimated = formatOverview({ ...overview, counts: 'estimated', areReasonsSampled: true }, output, now);
+    expect(estimated).toMatch(/oldest waiting ~\d/);
+    expect(estimated).toMatch(/^default +~[\d,]+ +\d+$/m);
+    expect(formatOverview(overview, output, now)).not.toContain('~');
   });
 
   test('is short for an empty cluster', () => {

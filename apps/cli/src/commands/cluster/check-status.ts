@@ -169,7 +169,16 @@ export function checkFailure(error: unknown, ensemble?: EnsembleView): CheckResu
  * suitable worker, or a setting of Apache ZooKeeper will hurt.
  */
 export function checkOverview(
-  { primary, workers, reasons, lostWorkers = [], failingHandlers = [], openBreakers = [], namespaces }: Overview,
+  {
+    primary,
+    workers,
+    reasons,
+    areReasonsSampled,
+    lostWorkers = [],
+    failingHandlers = [],
+    openBreakers = [],
+    namespaces,
+  }: Overview,
   ensemble?: EnsembleView,
   {
     history,
@@ -194,7 +203,9 @@ export function checkOverview(
     ...otherProcesses,
     ...(ensemble === undefined ? [] : listCoordinatorProblems(ensemble)),
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
-    ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
+    ...stuck.map(
+      ({ message, tasks }) => `${areReasonsSampled ? '~' : ''}${count(tasks, 'task')} cannot start: ${message}`,
+    ),
     ...failingHandlers.map(({ message }) => message),
     ...openBreakers.map(({ kind, name }) => `circuit breaker of ${kind} ${name} is open`),
     ...blobProblems.map(({ message }) => message),

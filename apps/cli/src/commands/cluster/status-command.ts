@@ -122,7 +122,9 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
   const { colors } = output;
   const { primary, masters, workers, slots, tasks, reasons, oldestWaitingSince } = overview;
   const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
-  const oldest = oldestWaitingSince === undefined ? '' : colors.dim(`  oldest waiting ${ago(oldestWaitingSince, now)}`);
+  const sampled = overview.areReasonsSampled ? '~' : '';
+  const oldest =
+    oldestWaitingSince === undefined ? '' : colors.dim(`  oldest waiting ${sampled}${ago(oldestWaitingSince, now)}`);
   const failing = primary?.failing === undefined ? undefined : formatPrimaryFailure(primary.failing);
   const details = renderDetails(
     [
@@ -134,7 +136,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['history', overview.missingStandby],
       ['version', truncateLines(overview.otherProcesses ?? [], 'processes')],
       ['blobs', overview.blobProblems?.flatMap(({ message, advice }) => [message, advice]).join('\n')],
-      ['stranded', reasonLines(reasons.filter(isStranded))],
+      ['stranded', reasonLines(reasons.filter(isStranded), overview.counts === 'estimated' ? sampled : '')],
       ['backup', backupLines(overview, now)],
       ['outbox', outboxLines(overview)],
       ['masters', String(masters)],
@@ -145,13 +147,13 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
         'waiting',
         reasonLines(
           reasons.filter((reason) => !isStranded(reason)),
-          overview.areReasonsSampled ? '~' : '',
+          sampled,
         ),
       ],
     ],
     output,
   );
-  const queues = overview.queues.length === 0 ? [] : [renderTable(queueColumns, overview.queues, output)];
+  const queues = overview.queues.length === 0 ? [] : [renderTable(listQueueColumns(overview), overview.queues, output)];
   const { namespaces = [] } = overview;
   const leads = namespaces.length === 0 ? [] : [renderTable(leadColumns, namespaces, output)];
   return [details, ...queues, ...leads].join('\n\n');
@@ -210,8 +212,11 @@ function tasksLine({ tasks, counts }: Overview, { colors }: Pick<Output, 'colors
   return parts.length === 0 ? 'none' : parts.join('  ');
 }
 
-const queueColumns = [
-  { head: 'QUEUE', text: ({ queue }: QueueSummary) => queue },
-  { head: 'WAITING', text: ({ waiting }: QueueSummary) => withThousands(waiting), align: 'right' },
-  { head: 'RUNNING', text: ({ running }: QueueSummary) => withThousands(running), align: 'right' },
-] as const;
+function listQueueColumns({ counts }: Overview) {
+  const near = counts === 'estimated' ? '~' : '';
+  return [
+    { head: 'QUEUE', text: ({ queue }: QueueSummary) => queue },
+    { head: 'WAITING', text: ({ waiting }: QueueSummary) => near + withThousands(waiting), align: 'right' },
+    { head: 'RUNNING', text: ({ running }: QueueSummary) => withThousands(running), align: 'right' },
+  ] as const;
+}

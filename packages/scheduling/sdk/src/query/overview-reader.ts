@@ -1,17 +1,12 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { getDueAt } from '@reeve/task-index';
+
 import { ThrottleReader } from '@reeve/task-store';
-import {
-  countSlots,
-  describeMissingChange,
-  describeOpenBreaker,
-  type Layout,
-  type TaskId,
-  UNKNOWN_QUEUE,
-} from '@reeve/tasks';
+import { countSlots, describeMissingChange, describeOpenBreaker, type Layout, UNKNOWN_QUEUE } from '@reeve/tasks';
+
 import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
-import { type BucketSample, type BucketSize, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
+import type { BucketSize } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import { readFailingHandlers } from './failing-handlers.ts';
 import { MembershipReader, type WorkerSummary } from './membership-reader.ts';
@@ -24,10 +19,13 @@ import {
   type TaskCounts,
 } from './overview.ts';
 import { explainStranded } from './releases.ts';
-import { type CountedQueues, countQueues, sumTallies } from './task-counts.ts';
-import { addRetries, sampleSpecs } from './task-records.ts';
-import { listBuckets, listFolders, type Running, type ScanOptions, scanAssignments } from './task-scan.ts';
+import { type CountedQueues, completeCounts, countSample, readPublishedCounts, sumTallies } from './task-counts.ts';
+import { listFolders, type ScanOptions, scanAssignments } from './task-scan.ts';
 import { REASONS_MAX, type SampledWaiting, waitingReasons } from './waiting-reasons.ts';
+import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
+
+/** Enough for a primary that keeps up. An operator who looks at a cluster in trouble needs an estimate now. */
+const COUNTS_WAIT_MS = 400;
 
 /** Builds the cluster overview. It works without a master. */
 export class OverviewReader {
@@ -48,12 +46,13 @@ export class OverviewReader {
       scanAssignments(this.#client, this.#scan),
       readBucketSizes(this.#client, this.#scan),
     ]);
-    const sample = sampleBuckets(sizes, UNFINISHED);
-    const [counted, { since, waiting }] = await Promise.all([
-      countQueues(this.#client, this.#scan, primary),
-      this.#readWaiting(sample, running),
+    const [published, sampled] = await Promise.all([
+      readPublishedCounts(this.#client, this.#scan, { primary, waitMs: COUNTS_WAIT_MS }),
+      sampleWaiting(this.#client, this.#scan, { sizes, running }),
     ]);
-    const [reasons, lost, namespaces, failingHandlers, open] = await Promise.all([
+    const { since, waiting } = summarizeWaiting(sampled);
+    const [counted, reasons, lost, namespaces, failingHandlers, open] = await Promise.all([
+      completeCounts(published, () => countSample(this.#client, this.#scan, { sizes, running, waiting: sampled })),
       waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
@@ -92,37 +91,23 @@ export class OverviewReader {
       taskIds.length === 0 ? [] : [{ workerId: gone[at] as string, tasks: taskIds.length }],
     );
   }
+}
 
-  /** Reads the waiting tasks of the sample, oldest first, and the earliest time at which one of them became due. */
-  async #readWaiting(
-    { names, factor }: BucketSample,
-    running: Running,
-  ): Promise<{ readonly since: number | undefined; readonly waiting: readonly SampledWaiting[] }> {
-    const taskIds: TaskId[] = [];
-    for (const { asked, finished } of await listBuckets(this.#client, this.#scan, [...names])) {
-      for (const taskId of asked) if (!finished.has(taskId) && !running.has(taskId)) taskIds.push(taskId);
-    }
-    // One read for all buckets: a read per bucket would take hundreds of round trips.
-    const [sampled, first] = await Promise.all([
-      sampleSpecs(this.#client, this.#scan, taskIds),
-      sampleSpecs(this.#client, this.#scan, taskIds.toSorted().slice(0, 1)),
-    ]);
-    // The sample may omit the first task, whose extra copy counts only towards `since`.
-    const found = [...first.map((task) => ({ ...task, weight: 0 })), ...sampled].flatMap(
-      ({ record, weight, ...task }) =>
-        record === undefined ? [] : [{ ...task, spec: record, weight: weight * factor }],
-    );
-    const tasks = await addRetries(this.#client, this.#scan, found);
-    const now = Date.now();
-    // An id may be much older than its task, for example that of a child or an outbox row.
-    const times = tasks.flatMap(({ spec, retry, rerunAt }) => {
-      const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
-      return notBefore > now ? [] : Math.max(notBefore, getDueAt(spec, rerunAt));
-    });
-    const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
-    const waiting = tasks.filter(({ weight }) => weight > 0);
-    return { since, waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
-  }
+/** Returns the readable tasks of the sample, oldest first, and the earliest time at which one of them became due. */
+function summarizeWaiting(sampled: WaitingSample['waiting']): {
+  readonly since: number | undefined;
+  readonly waiting: readonly SampledWaiting[];
+} {
+  const tasks = sampled.flatMap(({ spec, ...task }) => (spec === undefined ? [] : [{ ...task, spec }]));
+  const now = Date.now();
+  // An id may be much older than its task, for example that of a child or an outbox row.
+  const times = tasks.flatMap(({ spec, retry, rerunAt }) => {
+    const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
+    return notBefore > now ? [] : Math.max(notBefore, getDueAt(spec, rerunAt));
+  });
+  const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
+  const waiting = tasks.filter(({ weight }) => weight > 0);
+  return { since, waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
 }
 
 /** A sample could miss the few tasks that are left on an old release, and those that a worker is about to hand back. */

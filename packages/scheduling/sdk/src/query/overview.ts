@@ -49,7 +49,7 @@ export interface Overview {
   readonly slots: number;
   /** The tasks that the coordinators hold. */
   readonly tasks: TaskCounts;
-  /** `estimated`: no primary provided counts, so the outcomes and queues are extrapolated from a sample. */
+  /** `estimated`: no primary provided counts in time, so the outcomes and queues are extrapolated from a sample. */
   readonly counts: 'exact' | 'estimated';
   /** The queues with unfinished tasks, largest backlog first. */
   readonly queues: readonly QueueSummary[];
@@ -57,7 +57,7 @@ export interface Overview {
   readonly oldestWaitingSince?: number;
   /** Why tasks are waiting, most frequent first. At most 100 reasons. */
   readonly reasons: readonly ReasonSummary[];
-  /** Set if the numbers in `reasons` are extrapolated from a sample. */
+  /** Set if `oldestWaitingSince` and the numbers in `reasons` come from a sample. */
   readonly areReasonsSampled?: true;
   /** The masters of each namespace. Present only in the default namespace, and only if others exist. */
   readonly namespaces?: readonly NamespaceLead[];

@@ -39,7 +39,7 @@ export async function listReleases(
     const members = new MembershipReader(client, layout, request);
     // The workers come first: one that has left by then cannot pin a task that the counts would miss.
     const [workers, primary] = await Promise.all([members.workers(), members.primary()]);
-    return { workers, published: await readPublishedCounts(client, { layout, request }, primary) };
+    return { workers, published: await readPublishedCounts(client, { layout, request }, { primary }) };
   }, options);
   return summarizeReleases(published?.pins ?? (await scanPins(session, options)), toRecords(workers));
 }

@@ -14,11 +14,12 @@ import {
   type TaskId,
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
-import { FINISHED, sampleBuckets, UNFINISHED } from './bucket-sample.ts';
+import { FINISHED, sampleBuckets } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import type { PrimarySummary } from './membership-reader.ts';
-import { readRetries, sampleSpecs, sampleStatuses } from './task-records.ts';
+import { sampleSpecs, sampleStatuses } from './task-records.ts';
 import { type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
+import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
 
 /** How long to wait for the primary to catch up, unless that is more than a third of the operation's time. */
 const WAIT_MS_MAX = 5_000;
@@ -35,22 +36,32 @@ export async function countQueues(
   scan: ScanOptions,
   primary: PrimarySummary | undefined,
 ): Promise<CountedQueues> {
-  const { queues, pins, missingChanges } = (await readPublishedCounts(client, scan, primary)) ?? {};
-  return {
-    ...(queues === undefined ? await countSample(client, scan) : { queues, counts: 'exact' }),
-    pins,
-    missingChanges,
-  };
+  return completeCounts(await readPublishedCounts(client, scan, { primary }), async () => {
+    const [sizes, running] = await Promise.all([readBucketSizes(client, scan), scanAssignments(client, scan)]);
+    return countSample(client, scan, {
+      sizes,
+      running,
+      waiting: await sampleWaiting(client, scan, { sizes, running }),
+    });
+  });
 }
 
-/** Returns undefined without a primary that keeps up. */
+/** Calls `count` unless the published counts include the queues. */
+export async function completeCounts(
+  { queues, pins, missingChanges }: Partial<CountsRecord> = {},
+  count: () => Promise<CountedQueues>,
+): Promise<CountedQueues> {
+  return { ...(queues === undefined ? await count() : { queues, counts: 'exact' }), pins, missingChanges };
+}
+
+/** Returns undefined without a primary that catches up within `waitMs`. */
 export async function readPublishedCounts(
   client: Coordination,
   scan: ScanOptions,
-  primary: PrimarySummary | undefined,
+  { primary, waitMs = WAIT_MS_MAX }: { readonly primary: PrimarySummary | undefined; readonly waitMs?: number },
 ): Promise<CountsRecord | undefined> {
   const isCounting = primary !== undefined && primary.failing === undefined;
-  return isCounting ? await awaitPublished(client, scan, primary.epoch) : undefined;
+  return isCounting ? await awaitPublished(client, scan, { epoch: primary.epoch, waitMs }) : undefined;
 }
 
 /** Adds up tallies. `waiting` is the sum of the four phases. */
@@ -64,10 +75,10 @@ export function sumTallies(tallies: readonly StateTally[]): Readonly<Record<Coun
 async function awaitPublished(
   client: Coordination,
   { layout, request }: ScanOptions,
-  epoch: number,
+  { epoch, waitMs }: { readonly epoch: number; readonly waitMs: number },
 ): Promise<CountsRecord | undefined> {
   const zxid = await readChangeZxid(client, layout, request);
-  const deadline = performance.now() + Math.min(WAIT_MS_MAX, (request.timeoutMs ?? Infinity) / 3);
+  const deadline = performance.now() + Math.min(waitMs, (request.timeoutMs ?? Infinity) / 3);
   for (let delayMs = POLL_MS; ; delayMs *= 1.25) {
     const [found] = await readAll(client, [layout.counts], request);
     const record = found !== undefined && 'data' in found ? decodeCounts(found.data) : undefined;
@@ -77,36 +88,30 @@ async function awaitPublished(
   }
 }
 
-async function countSample(client: Coordination, scan: ScanOptions): Promise<CountedQueues> {
-  const { layout, request } = scan;
-  const store = new TaskStore(client, layout);
-  const [sizes, running] = await Promise.all([readBucketSizes(client, scan), scanAssignments(client, scan)]);
-  const [open, ended] = [sampleBuckets(sizes, UNFINISHED), sampleBuckets(sizes, FINISHED)];
+/** Counts the running tasks and the sample of waiting ones, and reads a sample of the finished ones. */
+export async function countSample(
+  client: Coordination,
+  scan: ScanOptions,
+  { sizes, running, waiting }: WaitingSample,
+): Promise<CountedQueues> {
+  const store = new TaskStore(client, scan.layout);
+  const ended = sampleBuckets(sizes, FINISHED);
   const queues: QueueTallies = new Map();
   const add = (spec: { readonly queue: string } | undefined, state: CountedState, tasks: number) =>
     addToTallies(queues, { queue: spec?.queue ?? UNKNOWN_QUEUE, state }, tasks);
-  for (const spec of await store.readSpecOutlines([...running.keys()], request)) add(findValue(spec), 'running', 1);
-  const waiting: TaskId[] = [];
+  for (const spec of await store.readSpecOutlines([...running.keys()], scan.request))
+    add(findValue(spec), 'running', 1);
+  for (const task of waiting) if (task.weight > 0) add(task.spec, classifyWaiting(task, Date.now()).state, task.weight);
   const finished: TaskId[] = [];
-  for await (const bucket of scanBuckets(client, scan, [...new Set([...open.names, ...ended.names])])) {
-    for (const taskId of bucket.asked) {
-      const [sample, taskIds] = bucket.finished.has(taskId) ? [ended, finished] : [open, waiting];
-      if (sample.names.has(bucket.name) && !running.has(taskId)) taskIds.push(taskId);
-    }
-  }
-  const [specs, retries, statuses] = await Promise.all([
-    sampleSpecs(client, scan, waiting),
-    readRetries(client, scan, waiting),
-    sampleStatuses(client, scan, finished),
-  ]);
-  for (const { taskId, record: spec, weight } of specs)
-    add(spec, classifyWaiting({ spec, retry: retries.get(taskId) }, Date.now()).state, weight * open.factor);
+  for await (const bucket of scanBuckets(client, scan, [...ended.names]))
+    for (const taskId of bucket.asked) if (bucket.finished.has(taskId) && !running.has(taskId)) finished.push(taskId);
+  const statuses = await sampleStatuses(client, scan, finished);
   const statusById = new Map(statuses.map((status) => [status.taskId, status]));
   const endedSpecs = await sampleSpecs(client, scan, [...statusById.keys()]);
   for (const { taskId, record: spec, weight } of endedSpecs) {
     const status = statusById.get(taskId);
     if (status?.record !== undefined) add(spec, status.record.outcome, weight * status.weight * ended.factor);
   }
-  const hasReadAll = specs.length === waiting.length && endedSpecs.length === finished.length;
-  return { queues, counts: hasReadAll && open.factor === 1 && ended.factor === 1 ? 'exact' : 'estimated' };
+  const hasReadAll = waiting.every(({ weight }) => weight <= 1) && endedSpecs.length === finished.length;
+  return { queues, counts: hasReadAll && ended.factor === 1 ? 'exact' : 'estimated' };
 }

@@ -31,6 +31,7 @@ import {
 } from './settings.ts';
 import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
+import { BULK, BULK_SETTINGS, createBulkHandler } from './workloads/bundles.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
 import { createCallerHandler } from './workloads/limited-steps.ts';
@@ -133,6 +134,7 @@ export class Cluster {
         [OWN_LIMIT.setting]: OWN_LIMIT.limit,
         ...RATE_SETTINGS,
         ...(this.#setup.relays > 0 && OUTBOX_SETTINGS),
+        ...(this.#setup.bundles === 1 && BULK_SETTINGS),
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
         [`queues/${SHARED.queue}/limit`]: SHARED.limit,
         ...Object.fromEntries(Object.entries(SHARED.weights).map(([tenant, weight]) => [`weights/${tenant}`, weight])),
@@ -266,6 +268,7 @@ export class Cluster {
       const handlers = {
         ...createLoopHandlers(this.#recorder),
         ...(this.#setup.relays > 0 && OUTBOX_HANDLERS),
+        ...(this.#setup.bundles === 1 && { [BULK.handler]: createBulkHandler(this.#recorder, process) }),
         ...createOrderHandlers({ recorder: this.#recorder, isNew: (node.release ?? 1) > 1 }),
         ...createOutageHandlers(this.#recorder),
         caller: createCallerHandler(this.#recorder),

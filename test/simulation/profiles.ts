@@ -52,6 +52,7 @@ const ALL_STORIES = {
   'limited-steps': 0,
   outbox: 0,
   outage: 0,
+  bundles: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -308,6 +309,18 @@ const FAR_TASKS_PROFILE: Profile = {
   ],
 };
 
+/** Batches fill, run and are split while workers and primaries fail, and ordinary tasks compete for their slots. */
+const BUNDLES_PROFILE: Profile = {
+  durationMs: 1_500,
+  setup: { bundles: 1 },
+  streams: [
+    { everyMs: 350, weights: { bundles: 1 }, isPrompt: true },
+    { everyMs: 200, weights: { plain: 1 }, choices: { ms: [3, 100], delayMs: [0] } },
+    { everyMs: 250, weights: LINKS, on: /^(w|primary)/ },
+    { everyMs: 700, weights: { ...EXITS, 'kill-after': 2 }, on: /^(w|primary)/ },
+  ],
+};
+
 const ORDERS = 3;
 
 /** The faults of the profile `ledger`. A seed takes each stream or leaves it. */
@@ -334,6 +347,7 @@ export const PROFILES = {
   ledger: undefined,
   outbox: OUTBOX_PROFILE,
   'far-tasks': FAR_TASKS_PROFILE,
+  bundles: BUNDLES_PROFILE,
 };
 
 export type ProfileName = keyof typeof PROFILES;

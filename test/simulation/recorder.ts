@@ -16,6 +16,7 @@ import { Provider } from './orders/provider.ts';
 import { SimulatedTable } from './outbox/simulated-table.ts';
 import { EPOCH_MS } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
+import type { BulkCall } from './workloads/bundles.ts';
 import type { Deployments, RepairEffect } from './workloads/deployment-records.ts';
 
 /** The folders of one run: 1,800 creates that no checker reads. */
@@ -48,6 +49,7 @@ export class Recorder {
   readonly conversations: Conversation[] = [];
   readonly stepTries: StepTry[] = [];
   readonly outages: Outage[] = [];
+  readonly bulkCalls: BulkCall[] = [];
   readonly outbox = new SimulatedTable();
   /** By the id of their outermost task. */
   readonly orders = new Map<TaskId, Order>();

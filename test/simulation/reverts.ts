@@ -141,6 +141,18 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['turn-superseded'],
     profile: 'unique-batches',
   },
+  'part-of-bundle-runs': {
+    bug: 'a worker starts the tasks of a bundle as they arrive, so that one token and one slot pay for several calls',
+    patches: [{ find: 'if (seen.size < size || preparing.size > 0) return;', replace: '' }],
+    rules: ['bundle-limit'],
+    profile: 'bundles',
+  },
+  'bundle-loses-its-carrier': {
+    bug: 'a bundle frees its concurrency key when its first task is cancelled',
+    patches: [remove('if (view !== undefined) this.updateUsage(view);')],
+    rules: ['bundle-limit'],
+    profile: 'bundles',
+  },
   'outbox-without-receipts': {
     bug: 'a new relay submits the rows that its predecessor had submitted, but not deleted',
     patches: [

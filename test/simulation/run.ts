@@ -4,6 +4,7 @@ import { COLLECTION_MS, type SimulatedStore, STORE_FAULTS } from './blobs/simula
 import { checkApprovals } from './checkers/approvals.ts';
 import { checkConnections, checkProbes } from './checkers/bandwidth.ts';
 import { checkBreaker } from './checkers/breakers.ts';
+import { checkBundles } from './checkers/bundles.ts';
 import { checkHistory } from './checkers/check-history.ts';
 import { checkCodeChanges } from './checkers/code-changes.ts';
 import { checkCounts } from './checkers/counts.ts';
@@ -109,6 +110,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);
   for (const violation of checkRetain(ledger, plan.setup.retainMax)) recorder.report(violation);
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
+  for (const violation of checkBundles(recorder.ledger, recorder.bulkCalls)) recorder.report(violation);
   for (const violation of checkOutbox(recorder.outbox, history.commits)) recorder.report(violation);
   noteOutcomes(recorder);
   for (const violation of checkLedger(recorder.provider.ledger)) recorder.report(violation);

@@ -8,6 +8,8 @@ export const DEFAULT_SETUP = {
   clients: 1,
   /** The relays of one outbox. */
   relays: 0,
+  /** 1: the workers have a batch handler. */
+  bundles: 0,
   /** The concurrency of each worker. */
   slots: 10,
   /** How many finished tasks the primary keeps. */

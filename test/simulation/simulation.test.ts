@@ -127,3 +127,8 @@ test('a patch that does not apply fails the build', async () => {
   const patches = [{ find: 'no such source text', replace: '' }];
   await expect(bundle(join(directory, 'stale.mjs'), { patches })).rejects.toThrow('matches 0 places');
 });
+
+test('batch handlers keep every guarantee', () => {
+  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'bundles', '--seed', TEST_SEED, '--runs', 6]);
+  expect(describeFailures(runs)).toEqual([]);
+});

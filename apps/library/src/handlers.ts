@@ -1,3 +1,11 @@
 /** `reeve/handlers`: the API for handler modules. It does not import the client, so runner processes start fast. */
 export type * from '@reeve/sdk/handlers';
-export { DoNotRetry, defineWorker, durableHandler, handler, RetryAfter, StepFailedError } from '@reeve/sdk/handlers';
+export {
+  batchHandler,
+  DoNotRetry,
+  defineWorker,
+  durableHandler,
+  handler,
+  RetryAfter,
+  StepFailedError,
+} from '@reeve/sdk/handlers';

@@ -1,6 +1,7 @@
 /** The main entry point, `reeve`. Each entry point exports only the values that the manual names. */
 export type * from '@reeve/sdk';
 export {
+  batchHandler,
   checkTask,
   connect,
   DoNotRetry,

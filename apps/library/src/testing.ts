@@ -16,6 +16,7 @@ export type {
   ScriptedSignal,
   StepCharge,
 } from './testing/durable-run-types.ts';
+export { type BatchRun, type ItemRun, type RunBatchOptions, runBatch } from './testing/run-batch.ts';
 export { runHandler } from './testing/run-handler.ts';
 export type { HandlerRun, RunHandlerOptions } from './testing/run-handler-types.ts';
 export { type StartReeveOptions, startReeve, type TestReeve } from './testing/start-reeve.ts';

@@ -66,6 +66,18 @@ test('ReeveModule runs named, inherited, durable and fallback methods on one wor
   ]);
 });
 
+test('a method with the option batch gets the payloads of several tasks', async () => {
+  class Sums {
+    share(numbers: number[]) {
+      return numbers.map((one) => `${one} of ${numbers.length}`);
+    }
+  }
+  decorate(Sums, Processor('sums'), { share: Process({ batch: { size: 2, wait: '1h' } }) });
+  const reeve = (await start([Sums])).get(Reeve);
+  const tasks = await reeve.submitAll([1, 2].map((payload) => ({ handler: 'share', payload, queue: 'sums' })));
+  expect(await Promise.all(tasks.map((task) => task.result()))).toEqual(['1 of 2', '2 of 2']);
+});
+
 test('a request-scoped processor is created for each attempt, with its context', async () => {
   class Scoped {
     readonly #context: RunContext;

@@ -54,3 +54,12 @@ test('a failing onStart prevents the worker from starting', async () => {
     message: expect.stringMatching(/onStart.*database is down/),
   });
 });
+
+test('a batch handler in a child process ends each task of a bundle, without one that was cancelled in the queue', async () => {
+  const harness = create({ modules: ['batch.mjs'] });
+  await harness.pool.start();
+  const specs = [...harness.addBundle('act', ['crash', 'a', 'fail']), ...harness.addBundle('act', ['b', 'crash'])];
+  harness.pool.abort(specs[0] as (typeof specs)[number], 'cancelled');
+  const ends = await Promise.all(specs.map(async (spec) => (await harness.error(spec))?.code ?? harness.result(spec)));
+  expect(ends).toEqual(['cancelled', 'a', 'handler_failed', 'handler_exited', 'handler_exited']);
+});

@@ -69,6 +69,18 @@ export class PoolHarness {
   }
 
   add(work: Work, options: Partial<AttemptSpec> = {}): AttemptSpec {
+    const spec = this.#create(work, options);
+    this.pool.add(spec);
+    return spec;
+  }
+
+  addBundle(handler: string, payloads: readonly unknown[]): readonly AttemptSpec[] {
+    const specs = payloads.map((payload) => this.#create({ kind: 'handler', handler, payload }, {}));
+    this.pool.addBundle(specs);
+    return specs;
+  }
+
+  #create(work: Work, options: Partial<AttemptSpec>): AttemptSpec {
     this.#count += 1;
     const spec: AttemptSpec = {
       taskId: `task-${this.#count}` as TaskId,
@@ -85,7 +97,6 @@ export class PoolHarness {
     };
     this.#ends.set(spec, []);
     this.#finished.set(spec, deferred());
-    this.pool.add(spec);
     return spec;
   }
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from reeve_tasks import Context, DurableContext, ReeveError, durable_handler, handler
+from reeve_tasks import Context, DurableContext, ReeveError, batch_handler, durable_handler, handler
 from reeve_tasks.testing import ScriptedSignal, run_handler, run_handler_async
 
 from .durable_scenarios import SCENARIOS, WRITES_LOG, Scenario, double, read_effects, writes
@@ -262,3 +262,13 @@ def test_durable_calls_take_their_lists_when_they_are_made() -> None:
         return [await results, (await wait).name]
 
     assert run_handler(reuse, signals=[ScriptedSignal("pay", 5)]).result == [[1], "pay"]
+
+
+def test_run_handler_runs_a_batch_handler_with_a_batch_of_one() -> None:
+    @batch_handler(size=10)
+    async def halve(numbers: list[int]) -> list[float | Exception]:
+        return [one / 2 for one in numbers if one]
+
+    result: float | None = run_handler(halve, 3).result
+    assert result == 1.5
+    assert (run_handler(halve, 0).error or {})["code"] == "result_invalid"

@@ -191,3 +191,38 @@ def test_at_most_once_tasks_run_once_while_a_console_fails_and_a_worker_drains(
     assert len(set(ran)) == len(ran)
     # A start that the failed console has recorded, but not delivered, counts as lost.
     assert outcomes.count("succeeded") == len(ran) >= len(tasks) - 4
+
+
+@pytest.mark.parametrize("mode", ["--concurrency", pytest.param("--processes", marks=pytest.mark.long)])
+def test_a_batch_handler_gets_full_batches_in_one_slot_and_a_bad_item_fails_alone(
+    client: Reeve, queue: str, start: Start, mode: str
+) -> None:
+    start(mode, "1")
+    payloads = {
+        "a": [{"cents": 1}, {"cents": 0}, {}, {"cents": 2}],
+        "b": [{"cents": 1, "note": "poison"}, {"cents": 1}, {"cents": 2}, {"cents": 3}],
+    }
+    tasks = client.submit_all(
+        [TaskRequest("double_all", one, queue=queue, tags={"tenant": key}) for key in "ab" for one in payloads[key]]
+    )
+    statuses = [task.finished() for task in tasks]
+    assert [one["error"]["code"] if "error" in one else tuple(one["result"].values()) for one in statuses] == [
+        *[(2, "a 3"), "handler_failed", "payload_invalid", (4, "a 3")],
+        *["handler_failed", (2, "b 1"), (4, "b 2"), (6, "b 2")],
+    ]
+    assert statuses[3]["log"] == "called\n"
+
+
+def test_a_batch_is_stopped_only_when_all_its_tasks_are_cancelled(
+    client: Reeve, queue: str, start: Start, tmp_path: Path
+) -> None:
+    start("--concurrency", "1")
+    for name, outcomes in (("never", ["cancelled", "cancelled"]), ("later", ["cancelled", "succeeded"])):
+        tasks = client.submit_all([TaskRequest("wait_for_file", str(tmp_path / name), queue=queue)] * 2)
+        wait_until_started(tasks[1])
+        for task in tasks[: outcomes.count("cancelled")]:
+            task.cancel()
+        if name == "later":
+            (tmp_path / name).touch()
+        # The cancellation of a single task may come too late for it.
+        assert tasks[1].finished()["outcome"] == outcomes[1]

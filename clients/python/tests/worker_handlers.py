@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from reeve_tasks import Context, DoNotRetry, RetryAfter, handler
+from reeve_tasks import BatchContext, Context, DoNotRetry, RetryAfter, batch_handler, handler
 
 logger = logging.getLogger("shop")
 logger.setLevel(logging.INFO)
@@ -150,3 +150,19 @@ def record(ledger: str, context: Context) -> None:
     with open(ledger, "a") as file:
         file.write(f"{context.task_id}\n")
     time.sleep(0.02)
+
+
+@batch_handler(size=4, wait="1h", by="tenant")
+def double_all(orders: list[Order], context: BatchContext) -> list[Order | Exception]:
+    context.log("called")
+    if any(order.note == "poison" for order in orders):
+        raise DoNotRetry("poison")
+    note = f"{context.key} {len(context.items)}"
+    return [Order(order.cents * 2, note) if order.cents else ValueError("free") for order in orders]
+
+
+@batch_handler(size=2, wait="1h")
+def wait_for_file(paths: list[str], context: BatchContext) -> None:
+    context.progress(0, "started")
+    while not Path(paths[0]).exists() and not context.stopped.wait(0.01):
+        pass

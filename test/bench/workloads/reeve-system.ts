@@ -67,11 +67,17 @@ export class ReeveSystem implements System {
     };
   }
 
-  async loadWorker({ address, concurrency, handlers: common }: WorkerOptions): Promise<() => Promise<unknown>> {
-    const { runWorker } = await this.#load();
+  async loadWorker({
+    address,
+    concurrency,
+    handlers: common,
+    batchSize,
+  }: WorkerOptions): Promise<() => Promise<unknown>> {
+    const { runWorker, batchHandler } = await this.#load();
     const runChild = async ({ submit }: RunContext) => (await submit('noop', PAYLOAD)).result();
     const handlers = {
       ...common,
+      ...(batchSize && { noop: batchHandler({ size: batchSize, run: (payloads) => payloads.forEach(common.noop) }) }),
       flaky: (_: unknown, { attempt }: RunContext) => common.flaky(attempt),
       fanOut: async (count: number, context: RunContext) => {
         await Promise.all(Array.from({ length: count }, () => runChild(context)));

@@ -17,6 +17,7 @@ export interface WorkerRequest {
   readonly concurrency: number;
   /** The number of workers in the process. */
   readonly workers: number;
+  readonly batchSize?: number | undefined;
 }
 
 export type WorkerMessage =
@@ -82,9 +83,9 @@ export class Rig {
   }
 
   /** Starts a worker process without connecting it. Returns a function that starts its workers. */
-  async loadWorkers(concurrency: number, workers = 1): Promise<() => Promise<void>> {
+  async loadWorkers(concurrency: number, workers = 1, batchSize?: number): Promise<() => Promise<void>> {
     const { contender, address } = this.#options;
-    const request: WorkerRequest = { contender, address, concurrency, workers };
+    const request: WorkerRequest = { contender, address, concurrency, workers, batchSize };
     const child = this.group.fork('worker', WORKER_SCRIPT, [JSON.stringify(request)]);
     let phase = 'loading';
     child.on('message', (message: WorkerMessage) => {

@@ -42,6 +42,8 @@ export interface WorkerOptions {
   readonly address: string;
   readonly concurrency: number;
   readonly handlers: Handlers;
+  /** Makes `noop` a batch handler, in a system that has them. */
+  readonly batchSize?: number | undefined;
 }
 
 /** A task queue under test. */

@@ -7,7 +7,7 @@ import { type Handlers, preciseNow } from './system.ts';
 
 const REPORT_MS = 5;
 
-const { contender, address, concurrency, workers } = JSON.parse(process.argv[2] ?? '') as WorkerRequest;
+const { contender, address, concurrency, workers, batchSize } = JSON.parse(process.argv[2] ?? '') as WorkerRequest;
 const send = (message: WorkerMessage) => void process.send?.(message);
 let done = 0;
 
@@ -26,7 +26,7 @@ const handlers: Handlers = {
   timed: ({ at }) => send({ kind: 'timed', latencyMs: preciseNow() - at }),
 };
 
-const start = await (await loadSystem(contender)).loadWorker({ address, concurrency, handlers });
+const start = await (await loadSystem(contender)).loadWorker({ address, concurrency, handlers, batchSize });
 setInterval(() => {
   if (done > 0) send({ kind: 'done', count: done });
   done = 0;

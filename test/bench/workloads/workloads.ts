@@ -36,6 +36,13 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       return await rig.rate(50_000, await rig.loadWorkers(CONCURRENCY));
     },
   },
+  'drain-batches': {
+    unit: '/s',
+    async run(rig) {
+      await rig.fill(50_000, () => NOOP);
+      return await rig.rate(50_000, await rig.loadWorkers(CONCURRENCY, 1, 100));
+    },
+  },
   steady: defineRate(30_000, (rig, count) => rig.submitEach(count, 50, NOOP)),
   'payload-10k': defineRate(10_000, (rig, count) =>
     rig.fill(count, () => ({ handler: 'noop', payload: { p: 'x'.repeat(10_000) } })),

@@ -13,8 +13,9 @@ import { readHandler, readJob, type Task } from './task.ts';
 export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
   const attempts = groupBy(history.attempts, ({ taskId }) => taskId);
   const calls = groupBy(history.calls, ({ taskId }) => taskId);
-  // `checkLoops`, `checkConversations` and `checkOutbox` check the tasks of their own stories.
-  const isLoop = (task: Task) => ['loop', 'inbox', 'relayed', 'relayed-inbox'].includes(readHandler(task) ?? '');
+  // `checkLoops`, `checkConversations`, `checkOutbox` and `checkBundles` check the tasks of their own stories.
+  const isLoop = (task: Task) =>
+    ['loop', 'inbox', 'relayed', 'relayed-inbox', 'bulk'].includes(readHandler(task) ?? '');
   // `checkLedger` judges orders.
   const isOrder = (task: Task | undefined) => task?.spec.tags?.order !== undefined;
   // `checkSwarm` checks the generated tasks, and `checkPins` those of releases.

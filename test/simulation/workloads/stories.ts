@@ -5,6 +5,7 @@ import type { Payload } from '../history.ts';
 import { outboxStory } from '../outbox/outbox-story.ts';
 import { LIMITS } from '../settings.ts';
 import { approvalsStory } from './approvals.ts';
+import { bundlesStory } from './bundles.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
 import { farChangeStory, farDueStory } from './far-tasks.ts';
@@ -266,6 +267,7 @@ export const STORIES = {
   outbox: outboxStory,
 
   outage: outageStory,
+  bundles: bundlesStory,
 } as const;
 
 export type StoryName = keyof typeof STORIES;

@@ -144,6 +144,7 @@ const INTENTIONAL_REASONS: ReadonlySet<string> = new Set([
   'key_rate_limited',
   'key_held',
   'breaker_open',
+  'batch_filling',
 ]);
 
 function strandedTasks({ open = [], cluster }: Sources): readonly Problem[] {

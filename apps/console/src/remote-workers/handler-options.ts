@@ -1,5 +1,5 @@
 import { messageOf } from '@reeve/base';
-import type { RunOptionsByHandler } from '@reeve/execution/remote';
+import { findBatchProblem, type RunOptionsByHandler } from '@reeve/execution/remote';
 import type { HandlerDefaults } from '@reeve/sdk';
 import { pickStartOptions, toAttemptOptions } from '@reeve/sdk/in-handler';
 import { toDeclaredOptions } from '@reeve/sdk/requests';
@@ -23,6 +23,13 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
     if (pinned && !labels?.[RELEASE_LABEL])
       throw refuse(`is pinned, but the worker has no release. Name it with --release, or the label "${RELEASE_LABEL}"`);
     options.set(name, { ...options.get(name), durable: true, ...(pinned && { pinned }) });
+  }
+  for (const [name, batch] of Object.entries(registration.batch ?? {})) {
+    const own = { ...options.get(name), batch };
+    const unlisted = `The batch handler "${name.slice(0, 200)}" must be listed in "handlers".`;
+    const problem = handlers.includes(name) ? findBatchProblem(name, own) : unlisted;
+    if (problem !== undefined) throw new ApiError({ code: 'invalid_argument' }, problem);
+    options.set(name, own);
   }
   for (const [name, sensitive] of Object.entries(toDeclarations(registration)))
     options.set(name, { ...options.get(name), sensitive });

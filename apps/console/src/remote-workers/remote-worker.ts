@@ -266,8 +266,10 @@ export class RemoteWorker {
   /** Lets the primary fill the slots that the worker offers in place of tasks that only wait. */
   #lendSlots({ running, free }: TurnRequest): void {
     const pool = this.#pool;
-    const idle = running.filter(({ uploading, blocked }) => uploading ?? blocked).length;
-    const extraSlots = Math.max(0, Math.min(idle, running.length + free - this.#slots));
+    const countSlots = (tasks: typeof running) =>
+      new Set(tasks.map(({ taskId, fence }) => pool.given(taskId, fence)?.spec.bundleId ?? taskId)).size;
+    const idle = countSlots(running.filter(({ uploading, blocked }) => uploading ?? blocked));
+    const extraSlots = idle && Math.max(0, Math.min(idle, countSlots(running) + free - this.#slots));
     const hasBlockedHolder = running.some(
       ({ taskId, fence, blocked }) => blocked && pool.given(taskId, fence)?.spec.needs,
     );

@@ -19,7 +19,7 @@ const NO_REASON: NonNullable<ReportedFinished['error']> = { message: 'The handle
 
 /** Converts the result that a worker reports. */
 export function parseReportedResult(
-  { result, error: reported, again, tryAfterMs, retryAfter, holdKey, returned }: ReportedFinished,
+  { result, error: reported, again, tryAfterMs, retryAfter, holdKey, returned, half, itemError }: ReportedFinished,
   startedAt: number,
 ): AttemptResult {
   if (returned === true) return reassignedResult(startedAt);
@@ -34,6 +34,8 @@ export function parseReportedResult(
       ...failure,
       tryAfterMs: delayMs === undefined ? tryAfterMs : Math.min(delayMs, DEFERRAL_MS_MAX),
       holdKey,
+      half,
+      isItemError: itemError,
     };
     return again === 'later' ? toDeferral(delayed) : delayed;
   } catch (invalid) {

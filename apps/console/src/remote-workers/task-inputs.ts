@@ -36,15 +36,21 @@ export class TaskInputs {
     const isSeparate = (blob?: BlobReference) => downloads === true && (blob?.bytes ?? 0) > INLINE_BYTES_MAX;
     const sent: ApiTask[] = [];
     let room = RESPONSE_BYTES_TARGET;
+    // A task that another console has delivered was added without its values.
+    const unloaded = tasks.filter(
+      ({ spec }) =>
+        values.needsLoad(spec) && Object.values(values.findInputBlobs(spec)).some((blob) => blob && !isSeparate(blob)),
+    );
+    for (const task of unloaded) this.#load(task);
+    // A bundle is sent whole or not at all.
+    const toCall = ({ taskId, spec }: DeliveredTask) => spec.bundleId ?? taskId;
+    const heldBack = new Set(unloaded.map(toCall));
+    const begun = new Set<string>();
     for (const task of tasks) {
-      if (room <= 0) break;
+      if (heldBack.has(toCall(task)) || (room <= 0 && !begun.has(toCall(task)))) continue;
+      begun.add(toCall(task));
       const { taskId, fence, spec } = task;
       const blobs = values.findInputBlobs(spec);
-      // A task that another console has delivered was added without its values.
-      if (values.needsLoad(spec) && Object.values(blobs).some((blob) => blob && !isSeparate(blob))) {
-        this.#load(task);
-        continue;
-      }
       const one = toApiTask(task);
       // The console's engine enforces a durable handler's timeout, so the worker must not.
       if (pool.handlers.isDurable(spec)) delete one.timeoutMs;
@@ -110,6 +116,7 @@ function toApiTask({ taskId, fence, spec }: DeliveredTask): ApiTask {
     ...(deferrals && { deferrals }),
     ...(spec.resumptions && { resumptions: spec.resumptions }),
     ...(timeoutMs > 0 && { timeoutMs }),
+    ...(spec.bundleId !== undefined && { bundle: spec.bundleId }),
     ...(spec.shard && { shard: spec.shard }),
     ...(repeat === 'once' && { once: true }),
     ...(spec.holdsLimits && { holdsLimits: true }),

@@ -1,5 +1,5 @@
 import { describeOtherProtocol, PROTOCOL } from '@reeve/base';
-import { hasStrayBlank } from '@reeve/tasks';
+import { BATCH_WAIT_MS_MAX, BUNDLE_SIZE_MAX, hasStrayBlank } from '@reeve/tasks';
 import { isKeyId, KEY_ID_RULE } from '@reeve/tasks/encrypted';
 import * as z from 'zod';
 import { taskOptions } from '../api/schemas/task-request.ts';
@@ -49,6 +49,17 @@ export const registration = z
       )
       .optional()
       .describe('The durable handlers by name. The console replays their tasks, and ends their attempts.'),
+    batch: z
+      .record(
+        z.string(),
+        z.strictObject({
+          size: z.int().min(1).max(BUNDLE_SIZE_MAX).describe('The most tasks in one call.'),
+          waitMs: z.int().min(0).max(BATCH_WAIT_MS_MAX).describe('How long a task waits for others.'),
+          by: z.string().exactOptional().describe('The tag whose value the tasks of a call share.'),
+        }),
+      )
+      .optional()
+      .describe('The batch handlers by name.'),
     slots: z
       .int()
       .min(1)
@@ -169,6 +180,11 @@ const finished = z.strictObject({
   holdKey: z.string().optional().meta({
     description: 'A key of the task, or its family. No task with that key starts until the delay is over.',
   }),
+  half: z
+    .strictObject({ id: z.string().max(100), size: z.int().min(1) })
+    .optional()
+    .describe('With "later", splits a bundle: the `size` tasks with this `id` run again together.'),
+  itemError: z.literal(true).optional().describe('A batch handler has failed only this task. No breaker counts it.'),
   returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
   missingKey: z
     .union([z.literal(true), z.string().refine(isKeyId, KEY_ID_RULE)])
@@ -247,6 +263,12 @@ export const turnAnswer = z
             .object({ index: z.int(), count: z.int() })
             .optional()
             .meta({ description: 'The part of a sharded task to run. "index" starts at 0.' }),
+          bundle: z
+            .string()
+            .optional()
+            .describe(
+              'Pass the tasks with the same value to one call of their batch handler, which takes one slot. They arrive in one response.',
+            ),
           once: z.literal(true).optional().meta({ description: 'Present for an at-most-once task.' }),
           holdsLimits: z.literal(true).optional().meta({
             description:

@@ -1,6 +1,6 @@
 import { Inject, Injectable, type ScopeOptions } from '@nestjs/common';
 import { REQUEST } from '@nestjs/core';
-import { type HandlerParts, Reeve } from '../index.ts';
+import { type BatchOptions, type HandlerParts, Reeve } from '../index.ts';
 import { findDeclaredOptions, type HandlerDeclaration } from './declare-handler.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { QueueWorkerSettings } from './module-options.ts';
@@ -15,6 +15,8 @@ export interface ProcessorOptions extends Pick<ScopeOptions, 'scope'> {
 export interface ProcessOptions extends Omit<HandlerParts<unknown, unknown, unknown>, 'run' | 'isolate'> {
   /** Makes the method a durable handler, which receives a `DurableHandlerContext`. */
   readonly durable?: boolean;
+  /** Makes the method a batch handler, which receives an array of payloads and a `BatchContext`. */
+  readonly batch?: BatchOptions;
 }
 
 /** What the decorators have recorded about a class and its base classes. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { ContextIdFactory, type DiscoveryService, ModuleRef, type ModulesContainer } from '@nestjs/core';
-import { durableHandler, handler } from '../index.ts';
+import { type BatchOutcomes, batchHandler, durableHandler, handler } from '../index.ts';
 import { readMetadata } from './decorators.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { QueueWorkerSettings } from './module-options.ts';
@@ -50,7 +50,7 @@ function addHandlers(
     throw invalidSetup(
       `The processor ${prototype.constructor.name} has no handler. Add @Process() to a method, or @Process('*') for all names.`,
     );
-  for (const [key, { name = key, durable, isDeclared, ...parts }] of methods) {
+  for (const [key, { name = key, durable, batch, isDeclared, ...parts }] of methods) {
     const method = `${prototype.constructor.name}.${key}`;
     const queue = parts.defaults?.queue ?? processor?.queue ?? 'default';
     if (isDeclared === true && parts.defaults?.queue === undefined && queue !== 'default')
@@ -69,7 +69,11 @@ function addHandlers(
       return (instance[key] as Instance[string])(payload, context);
     };
     const definition = { ...parts, name, run };
-    found.handlers.set(name, { method, handler: durable === true ? durableHandler(definition) : handler(definition) });
+    if (durable === true && batch !== undefined)
+      throw invalidSetup(`${method} cannot have both "durable" and "batch".`);
+    const batched = batch && batchHandler({ ...definition, ...batch, run: run as () => Promise<BatchOutcomes> });
+    const declared = batched ?? (durable === true ? durableHandler(definition) : handler(definition));
+    found.handlers.set(name, { method, handler: declared });
     found.settings = mergeSettings(found.settings, processor?.settings ?? {}, queue);
   }
 }

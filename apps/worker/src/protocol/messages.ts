@@ -101,8 +101,8 @@ export function parseReport(line: string): FromRunner | undefined {
 
 export function toAttemptResult(report: ResultReport): AttemptResult {
   if (report.kind === 'succeeded') return { kind: 'succeeded', result: report.result, startedAt: report.at };
-  const { error, retry, tryAfterMs, holdKey, wake } = report;
-  return { kind: 'failed', error, retry, tryAfterMs, holdKey, wake, startedAt: report.at };
+  const { error, retry, tryAfterMs, holdKey, wake, isItemError } = report;
+  return { kind: 'failed', error, retry, tryAfterMs, holdKey, wake, isItemError, startedAt: report.at };
 }
 
 /** A runner's only command-line argument, as JSON. `WorkerOptions` describes the limits. */

@@ -1,8 +1,9 @@
 """The Python SDK of Reeve: submit tasks, run them, and await their results."""
 
+from ._batch import batch_handler
 from ._calls.children import AsyncChild, Child
 from ._calls.wire import StepFailedError
-from ._context import Context, ScheduleTick, Shard, Stored, StreamWriter, TaskContext
+from ._context import BatchContext, BatchItem, Context, ScheduleTick, Shard, Stored, StreamWriter, TaskContext
 from ._definitions import Handler, durable_handler, handler
 from ._durable.calls import Call, DurableChild
 from ._durable.context import DurableContext, ReceivedSignal, StepOptions, StepStream
@@ -31,6 +32,8 @@ __all__ = [
     "AsyncSchedules",
     "AsyncStreamResponse",
     "AsyncTask",
+    "BatchContext",
+    "BatchItem",
     "Call",
     "Child",
     "Chunk",
@@ -75,6 +78,7 @@ __all__ = [
     "Unique",
     "Waits",
     "Worker",
+    "batch_handler",
     "durable_handler",
     "handler",
     "new_task_id",

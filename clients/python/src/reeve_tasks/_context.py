@@ -7,7 +7,7 @@ import functools
 import math
 import threading
 import warnings
-from collections.abc import Callable, Coroutine, Generator, Mapping
+from collections.abc import Callable, Coroutine, Generator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
@@ -167,15 +167,8 @@ class TaskContext:
         self._run.link.progress(fraction, str(note)[:NOTE_LENGTH_MAX])
 
 
-class Context(TaskContext):
-    """The second argument of a `def` or `async def` handler. Any thread of the handler may use it."""
-
-    _children: ChildCalls | None = None
-
-    @functools.cached_property
-    def saved(self) -> Any:
-        """The last checkpoint of an earlier attempt, or None."""
-        return decode(self._run.task.get("saved"))
+class PlainContext(TaskContext):
+    """What the contexts of plain and batch handlers share."""
 
     @functools.cached_property
     def stopped(self) -> threading.Event:
@@ -197,6 +190,55 @@ class Context(TaskContext):
     def log(self, *values: object) -> None:
         """Writes a line to the task's log only, like `print`. The records of `logging` go there too."""
         self._run.log(" ".join(map(str, values)))
+
+
+@dataclass(frozen=True)
+class BatchItem:
+    """The task behind one payload of a batch."""
+
+    task_id: str
+    attempt: int
+    retries_left: int
+    deferrals: int
+    fence: int
+    submitted_at: datetime
+    tags: Mapping[str, str]
+
+
+class BatchContext(PlainContext):
+    """The second argument of a batch handler. Its log and progress appear in every task of the batch.
+
+    Members that describe one task, such as `task_id`, describe the first.
+    """
+
+    def __init__(self, run: Run, tasks: Sequence[Mapping[str, Any]], by: str | None) -> None:
+        super().__init__(run)
+        self.key: str | None = None if by is None else self.tags.get(by)
+        """The value of the tag `by`, which all tasks of the batch share."""
+        self.items: Sequence[BatchItem] = [
+            BatchItem(
+                task_id=task["taskId"],
+                attempt=task["attempt"],
+                retries_left=task.get("retriesLeft", 0),
+                deferrals=task.get("deferrals", 0),
+                fence=task["fence"],
+                submitted_at=_to_datetime(task["submittedAt"]),
+                tags=dict(task.get("tags", {})),
+            )
+            for task in tasks
+        ]
+        """The tasks, in the order of the payloads."""
+
+
+class Context(PlainContext):
+    """The second argument of a `def` or `async def` handler. Any thread of the handler may use it."""
+
+    _children: ChildCalls | None = None
+
+    @functools.cached_property
+    def saved(self) -> Any:
+        """The last checkpoint of an earlier attempt, or None."""
+        return decode(self._run.task.get("saved"))
 
     def save(self, state: object) -> Stored:
         """Saves up to 32 MiB for the next attempt, and waits until that is durable. It has no type, so pass no class.

@@ -58,15 +58,16 @@ def _read_meaning(
     function: Callable[..., Any], parameter: inspect.Parameter
 ) -> Literal["context", "other", "any", "unresolved"]:
     # Their modules import this one.
-    from ._context import Context, TaskContext
+    from ._context import BatchContext, Context, TaskContext
     from ._durable.context import DurableContext
 
-    names = {"Context": Context, "DurableContext": DurableContext, "reeve_tasks": sys.modules["reeve_tasks"]}
+    contexts = (Context, BatchContext, DurableContext, TaskContext)
+    names = {**{one.__name__: one for one in contexts}, "reeve_tasks": sys.modules["reeve_tasks"]}
     try:
         members = _list_members(resolve_annotation(function, parameter.annotation, **names))
     except (NameError, AttributeError, TypeError):
         return "unresolved"
-    if any(one in (*TaskContext.__subclasses__(), TaskContext) for one in members):
+    if any(one in (*TaskContext.__subclasses__(), *contexts) for one in members):
         return "context"
     is_open = any(one in (Any, object) or getattr(one, "_is_protocol", False) for one in members)
     return "any" if is_open else "other"

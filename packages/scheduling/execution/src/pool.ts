@@ -4,6 +4,7 @@ export { limitDeferral } from '@reeve/tasks/retry';
 export { UndoTracker } from './durable/undo-tracker.ts';
 export * from './in-process/in-process-executor.ts';
 export * from './pool/attempt-pool.ts';
+export { BundleAttempts } from './pool/bundle-attempts.ts';
 export * from './pool/executor.ts';
 export * from './pool/handler-catalog.ts';
 export * from './pool/pool-error.ts';

@@ -90,12 +90,13 @@ export class SchedulerState implements ClusterStateListener {
     this.#gates = new Gates({
       now,
       findView: (taskId) => cluster.task(taskId),
+      findReadyQueue: (task) => this.#readyQueues.ofTask(task),
       isServed: (task) => this.#readyQueues.ofTask(task)?.isServed === true,
       listAncestors: (taskId) => this.cancellations.listAncestors(taskId),
       mayWaitForParents: (task) => this.#readyQueues.ofTask(task)?.mayWaitForParents === true,
     });
-    this.#backlog = new TaskBacklog(this.#readyQueues, this.#workerLoads, this.#gates);
     this.#loader = new TaskLoader(cluster);
+    this.#backlog = this.#createBacklog();
     this.steps = new LimitedSteps({
       awake: this.#readyQueues.awake,
       gates: this.#gates,
@@ -155,6 +156,16 @@ export class SchedulerState implements ClusterStateListener {
     for (const view of listAdoptedTasks(this.#cluster)) this.reads.checkDefaults(view);
   }
 
+  #createBacklog(): TaskBacklog {
+    const findView = (taskId: TaskId) => this.#cluster.task(taskId);
+    return new TaskBacklog({
+      readyQueues: this.#readyQueues,
+      workers: this.#workerLoads,
+      gates: this.#gates,
+      findView,
+    });
+  }
+
   /** When the next delayed, suspended or rate-limited task or deadline is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
     if (this.#isPlanUnfinished) return this.#clock.now;
@@ -203,8 +214,10 @@ export class SchedulerState implements ClusterStateListener {
       lastStarts: this.#lastStarts,
       steps: this.steps,
       holdBack: this.#waiting.holdBack,
+      requestRegroup: this.reads.requestRegroup,
     };
     const decided = plan(input, limits, now);
+    this.reads.regroup();
     this.reads.room = decided.room;
     this.#isPlanUnfinished = decided.decisions.length === 0 && awake.size > 0;
     return decided;
@@ -342,7 +355,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #onFinished(view: TaskView, before: Phase): void {
-    if (before === 'assigned') {
+    if (before === 'assigned' && !view.pending?.isPassenger) {
       this.#workerLoads.get(view.workerId)?.countEnded();
       this.shares.countEnded(view.pending, this.#clock.now);
     }

@@ -1,4 +1,5 @@
 /** The API for handler modules. It does not import the client, so runner processes start fast. */
+export * from './handlers/batch-handler.ts';
 export type * from './handlers/durable-context.ts';
 export * from './handlers/durable-handler.ts';
 export * from './handlers/handler.ts';

@@ -12,6 +12,7 @@ export type {
   ChildRequest,
 } from './children/child-request.ts';
 export { findUnusableKey } from './encryption/decrypt.ts';
+export { type Batching, findBatching } from './handlers/batch-mark.ts';
 export { isInstance } from './handlers/classes.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';

@@ -9,6 +9,7 @@ import {
   FIRST_ATTEMPT,
   type Layout,
   type TaskId,
+  toBatchAssignment,
 } from '@reeve/tasks';
 import { countFitting, ITEM_BYTES_MAX, measureParts, REQUESTS_IN_FLIGHT } from './multi-write.ts';
 import type { PrimaryStore } from './primary-store.ts';
@@ -26,7 +27,7 @@ export interface FoundBatch extends GivenBatch {
 /** Decisions grouped by how they are written. */
 export interface SortedDecisions {
   readonly single: readonly Decision[];
-  /** One group per worker. */
+  /** One group per worker, and one per bundle. */
   readonly together: readonly (readonly Decision[])[];
 }
 
@@ -70,24 +71,25 @@ export class BatchStore {
    */
   async give(decisions: readonly Decision[], since: number): Promise<GivenBatch | 'refused'> {
     this.#given += 1;
-    const { workerId } = decisions[0] as Decision;
-    const taskIds = decisions.map(({ taskId }) => taskId);
+    const { workerId, assignment } = decisions[0] as Decision;
+    const { bundle } = assignment;
+    const record = { taskIds: decisions.map(({ taskId }) => taskId), ...(bundle && { bundle }) };
     const name = `${this.#primary.epoch}-${this.#given}`;
     const parts: TransactionPart[] = [
-      { op: 'create', path: this.#layout.batch(workerId, name), data: encodeBatch({ taskIds }) },
+      { op: 'create', path: this.#layout.batch(workerId, name), data: encodeBatch(record) },
     ];
     for (const { taskId, unstarted } of decisions) {
       if (unstarted !== undefined) parts.push({ op: 'delete', path: this.#layout.unstarted(unstarted, taskId) });
     }
     const [refusal] = await this.#primary.write({ items: [name], toParts: () => parts });
-    return refusal === undefined ? { workerId, taskIds, since, name } : 'refused';
+    return refusal === undefined ? { ...record, workerId, since, name } : 'refused';
   }
 
   /** The maximum batch size: the multi that dissolves it creates an assignment, with its ACL, for each task. */
-  tasksMax({ workerId, taskId }: Pick<Decision, 'workerId' | 'taskId'>): number {
+  tasksMax({ workerId, taskId, assignment }: Pick<Decision, 'workerId' | 'taskId'> & Partial<Decision>): number {
     return countFitting(
       this.#client,
-      this.#assignSingly({ workerId, name: `${this.#primary.epoch}-${this.#given}` }, [taskId]),
+      this.#assignSingly({ ...assignment, workerId, name: `${this.#primary.epoch}-${this.#given}` }, [taskId]),
     );
   }
 
@@ -111,10 +113,11 @@ export class BatchStore {
   }
 
   #assignSingly(
-    { workerId, name }: Pick<GivenBatch, 'workerId' | 'name'>,
+    batch: Pick<GivenBatch, 'workerId' | 'name' | 'bundle'>,
     taskIds: readonly TaskId[],
   ): readonly TransactionPart[] {
-    const data = encodeAssignment({ ...FIRST_ATTEMPT, batch: name });
+    const { workerId, name } = batch;
+    const data = encodeAssignment({ ...toBatchAssignment(batch), batch: name });
     return taskIds.map((taskId) => ({ op: 'create', path: this.#layout.assignment(workerId, taskId), data }));
   }
 
@@ -142,8 +145,10 @@ export function sortDecisions(decisions: readonly Decision[]): SortedDecisions {
       single.push(decision);
       continue;
     }
-    const known = byWorker.get(decision.workerId);
-    if (known === undefined) byWorker.set(decision.workerId, [decision]);
+    // A bundle has one worker.
+    const owner = decision.assignment.bundle?.id ?? decision.workerId;
+    const known = byWorker.get(owner);
+    if (known === undefined) byWorker.set(owner, [decision]);
     else known.push(decision);
   }
   const together: (readonly Decision[])[] = [];

@@ -13,7 +13,6 @@ import {
   encodeCheckpoint,
   encodeProgress,
   encodeWorker,
-  FIRST_ATTEMPT,
   findValue,
   isFirstAttempt,
   Layout,
@@ -26,6 +25,7 @@ import {
   type TaskId,
   type TaskProgress,
   type TaskSpec,
+  toBatchAssignment,
   toResumed,
   toTaskProgress,
   type WorkerRecord,
@@ -259,7 +259,7 @@ export class WorkerStore {
     const { taskIds } = found.value;
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     const specs = await readAll(this.#client, paths, options);
-    const assignment = { ...found, value: FIRST_ATTEMPT };
+    const assignment = { ...found, value: toBatchAssignment(found.value) };
     const tasks = taskIds.map((taskId, at) => ({ taskId, assignment, spec: toSpecResult(specs[at]), batch }));
     return this.#withEarlierRuns(tasks, options);
   }

@@ -53,6 +53,7 @@ export { programName } from './names/program-name.ts';
 export * from './names/queue-name.ts';
 export * from './names/release-name.ts';
 export * from './names/tags.ts';
+export * from './placement/bundles.ts';
 export * from './placement/device-pool.ts';
 export * from './placement/pins.ts';
 export * from './placement/resources.ts';

@@ -12,6 +12,7 @@ const BLOCKERS: Readonly<Record<string, string>> = {
   key_rate_limited: 'Rate limited',
   key_held: 'On hold',
   breaker_open: 'Breaker open',
+  batch_filling: 'Filling a batch',
   handler_paused: 'Handler paused',
 };
 

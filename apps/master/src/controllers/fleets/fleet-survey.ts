@@ -16,7 +16,7 @@ export function surveyFleets(state: Pick<SchedulerState, 'workerLoads' | 'resour
   const fleets = new Map<string, FleetSurvey>();
   for (const load of state.workerLoads) {
     if (isNotificationWorker(load.record)) continue;
-    const { record, worker } = load;
+    const { record } = load;
     const { fleet, phase, slots } = record;
     const survey: FleetSurvey = fleets.get(fleet) ?? {
       fleet,
@@ -25,7 +25,7 @@ export function surveyFleets(state: Pick<SchedulerState, 'workerLoads' | 'resour
       resources: new Map(),
     };
     fleets.set(fleet, survey);
-    const busy = Math.min(worker.tasks.size, slots);
+    const busy = Math.min(load.tasks - load.reserved, slots);
     survey.workers[phase] += 1;
     survey.slots.busy += busy;
     survey.slots[phase === 'accepting' ? 'free' : 'draining'] += slots - busy;

@@ -33,6 +33,8 @@ class Attempt:
         self.identity = b'"taskId":%b,"fence":%d' % (dumps(self.id), self.fence)
         self.is_once = "once" in task
         self.holds_limits = "holdsLimits" in task
+        self.slots = 1
+        """0 if another attempt of its bundle counts for both."""
         self.has_lent_slot = False
         """Another task may be using its slot."""
         self.end: Part | None = None
@@ -154,7 +156,7 @@ class Attempt:
 
     @property
     def uses_slot(self) -> bool:
-        return self.end is None and (self.is_over or not self.has_lent_slot)
+        return self.slots > 0 and self.end is None and (self.is_over or not self.has_lent_slot)
 
     @property
     def has_news(self) -> bool:

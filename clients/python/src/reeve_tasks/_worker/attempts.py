@@ -92,7 +92,8 @@ class Attempts:
 
     def build_poll(self, *, is_bare: bool, inline_bytes_max: float) -> Poll:
         self.list_all()
-        poll = Poll(self._poll_bytes_max, self._slots - len(self._replaced), is_bare, inline_bytes_max)
+        free = self._slots - sum(one.slots for one in self._replaced)
+        poll = Poll(self._poll_bytes_max, free, is_bare, inline_bytes_max)
         now = time.monotonic()
         for attempt in self._by_id.values():
             if attempt.give_up_at <= now:
@@ -179,7 +180,7 @@ class Attempts:
                 poll.room -= len(log)
             members += self._report_last_output(poll, attempt)
             poll.finished.append(b"{%b}" % b",".join(members))
-            poll.free -= attempt.end is None
+            poll.free -= attempt.slots if attempt.end is None else 0
             return
         progress, is_changing = attempt.report_progress()
         if progress:
@@ -187,14 +188,14 @@ class Attempts:
         if is_changing:
             poll.wait_ms = min(poll.wait_ms, PROGRESS_WAIT_MS)
         members += self._report_output(poll, attempt)
-        poll.free -= 1
-        poll.unstarted += not attempt.is_started
+        poll.free -= attempt.slots
+        poll.unstarted += 0 if attempt.is_started else attempt.slots
         if attempt.end is None:
             members += self._report_calls(poll, attempt)
         elif is_waiting:
             members.append(b'"uploading":true')
             poll.held_bytes += attempt.end.size + (attempt.saving.size if attempt.saving else 0)
-            poll.free += poll.held_bytes <= HELD_BYTES_MAX
+            poll.free += attempt.slots if poll.held_bytes <= HELD_BYTES_MAX else 0
         poll.running.append(b"{%b}" % b",".join(members))
 
     def _report_output(self, poll: Poll, attempt: Attempt) -> list[bytes]:

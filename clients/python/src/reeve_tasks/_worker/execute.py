@@ -7,12 +7,14 @@ import logging
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+from .._batch import BatchHandler
 from .._context import Context
 from .._definitions import Handler
 from .._durable.attempt import run_durable
 from .._http.io import run_blocking
 from .._json import InvalidValueError
 from .._values.codec import decode
+from .bundle_call import BundleCall, Settle
 from .django_connections import own_django_connections
 from .link import Json, Outcome
 from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
@@ -54,13 +56,8 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     token, span = current_log.set(run.log), None
     try:
         span = start_span(run.task)
-        result = handler(_read_payload(run, handler), Context(run))
-        if inspect.isawaitable(result):
-            result = await settle(result)
-        annotation = handler.result_type
-        outcome = serialize(
-            result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation
-        )
+        is_batch = isinstance(handler, BatchHandler)
+        outcome = await (BundleCall(run, handler).run(settle) if is_batch else _call(run, handler, settle))
     except BaseException as error:  # Includes cancellation and sys.exit().
         outcome = describe_exception(error)
     current_log.reset(token)
@@ -69,6 +66,14 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Callable[[Await
     if isinstance(outcome, dict) and run.stop_reason is None and outcome.get("again") != "later":
         _log_end(run, outcome)
     return outcome
+
+
+async def _call(run: Run, handler: Handler[Any, Any], settle: Settle) -> Outcome:
+    result = handler(_read_payload(run, handler), Context(run))
+    if inspect.isawaitable(result):
+        result = await settle(result)
+    annotation = handler.result_type
+    return serialize(result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation)
 
 
 async def _execute_durable(run: Run, handler: Handler[Any, Any]) -> Outcome:

@@ -15,6 +15,7 @@ from .._errors import ReeveError
 from .._json import dumps
 from .attempt import STOP_SECONDS, Attempt
 from .attempts import Attempts, Poll
+from .bundle import Bundle
 from .consoles import Consoles, RequestError
 from .lease import Lease
 from .link import Executor, Json
@@ -48,6 +49,8 @@ class Poller:
         self._lease: Lease
         self._in_flight: list[Future[Json]] = []
         self._downloaded = deque[tuple[Attempt, Json]]()
+        self._bundles: list[Bundle] = []
+        """Those that wait for downloads or keys."""
         self._leave_at = math.inf
         self._is_finishing_once = False
         self._blocked_since: dict[Attempt, float] = {}
@@ -91,6 +94,7 @@ class Poller:
             self._news.clear()
             while self._downloaded:
                 self._start(*self._downloaded.popleft())
+            self._start_bundles()
             if self._is_drained():
                 return True
             sent = time.monotonic()
@@ -191,14 +195,23 @@ class Poller:
             else:
                 attempt.stop(stop["why"])
         resumed = [one for one in poll.calls if (one.id, one.fence) in answers and not one.is_over]
-        accepted = [self._accept(task) for task in answer["tasks"]]
+        bundles: dict[str, Bundle] = {}
+        accepted = [self._accept(task, bundles) for task in answer["tasks"]]
+        self._start_bundles()
         self._attempts.resume_while_free()
         return resumed + accepted
 
-    def _accept(self, task: Json) -> Attempt:
+    def _start_bundles(self) -> None:
+        self._bundles = [one for one in self._bundles if not one.start_if_ready(self._executor)]
+
+    def _accept(self, task: Json, bundles: dict[str, Bundle]) -> Attempt:
         task["workerId"] = self._lease.worker_id
         attempt = Attempt(task, self._news.announce, self._keyring)
         self._attempts.add(attempt)
+        if "bundle" in task:
+            if task["bundle"] not in bundles:
+                self._bundles.append(bundles.setdefault(task["bundle"], Bundle()))
+            bundles[task["bundle"]].add(attempt)
         if self._leave_at < math.inf:
             # The task comes from a poll whose response was lost. Its handler has not run, so even an at-most-once task
             # can be returned.
@@ -216,7 +229,8 @@ class Poller:
         except ReeveError as error:  # Also a wrong key under the right id, which is a mistake of this worker.
             attempt.await_key(error)
         else:
-            attempt.start(lambda: self._executor.start(task, attempt))
+            if not any(one.mark_ready(attempt, task) for one in self._bundles):
+                attempt.start(lambda: self._executor.start(task, attempt))
 
     def _download(self, lease: Lease, attempt: Attempt, task: Json) -> None:
         try:

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from typing import Any
 
+from .._batch import BatchHandler
 from .._definitions import Handler
 from .._durations import Duration, to_ms, to_seconds
 from .._encryption.keyring import Encryption, open_keyring
@@ -79,6 +80,7 @@ class Worker:
             handlers=list(self._handlers),
             defaults=_collect_defaults(self._handlers.values()) or None,
             durable={one.name: {"pinned": one.is_pinned} for one in self._handlers.values() if one.is_durable} or None,
+            batch={name: one.policy for name, one in self._handlers.items() if isinstance(one, BatchHandler)} or None,
             queues=_choose_queues(queues, self._handlers.values()),
             slots=slots,
             leaseMs=lease_ms,

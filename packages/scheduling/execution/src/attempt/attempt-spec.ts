@@ -19,6 +19,10 @@ export interface AttemptSpec {
   readonly fence: number;
   /** The batch that delivered the task, even if it has since become an assignment of its own. */
   readonly batch?: string | undefined;
+  /** Shared by the attempts that go into one call of a batch handler. */
+  readonly bundleId?: string | undefined;
+  /** Set if it stands for that call towards an executor. */
+  readonly items?: readonly AttemptSpec[] | undefined;
   readonly timeoutMs: number;
   /** The session replaces a reference with its payload before the attempt starts, and likewise in `checkpoint`. */
   work: Work;
@@ -114,5 +118,6 @@ export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
     hasJournal: spec.hasJournal,
     isEncrypted: spec.encryptionKeyId === undefined ? undefined : true,
     cipherKeyId: spec.cipher?.keyId,
+    items: spec.items?.map((item) => toRunMessage(item, n)),
   };
 }

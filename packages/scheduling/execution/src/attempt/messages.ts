@@ -50,6 +50,8 @@ export interface RunMessage {
   readonly isEncrypted?: true | undefined;
   /** Its key, unless the process that has it is an HTTP worker. */
   readonly cipherKeyId?: string | undefined;
+  /** The attempts of a bundle. The other fields are then those of the first, without its payload. */
+  readonly items?: readonly RunMessage[] | undefined;
 }
 
 /** Why a worker aborts a running attempt. Only a nested workflow gets `parent_failed`. */

@@ -7,7 +7,11 @@ let tracked: AsyncLocalStorage<RunningAttempt> | undefined;
 /** Tells the SDK which task is current, and counts the waits of each attempt for other tasks. */
 export function trackCurrentAttempt(context: AsyncLocalStorage<RunningAttempt>): void {
   tracked = context;
-  setCurrentTaskProvider(() => context.getStore()?.taskId);
+  setCurrentTaskProvider(() => {
+    const attempt = context.getStore();
+    // What a batch handler submits is the child of none of its tasks.
+    return attempt?.isBatch ? undefined : attempt?.taskId;
+  });
   setWaitListener(() => context.getStore()?.beginWait());
 }
 

@@ -1,6 +1,6 @@
-import { copyArgument, messageOf } from '@reeve/base';
-import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve/sdk/handlers';
-import { isDurable, listNewParts, NEVER_STORED } from '@reeve/sdk/in-handler';
+import { messageOf } from '@reeve/base';
+import type { FailedAttempt, Handler, Middleware } from '@reeve/sdk/handlers';
+import { findBatching, isDurable } from '@reeve/sdk/in-handler';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
 import { FALLBACK_HANDLER } from '@reeve/tasks/task';
 import {
@@ -11,9 +11,11 @@ import {
   unknownHandlerFailure,
 } from '../attempt/attempt-result.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
+import { BundleCall } from './bundle-call.ts';
 import { AttemptError } from './failed-attempt.ts';
 import { runMiddleware } from './middleware.ts';
 import { parsePayload, resolvePlainPayload } from './parse-payload.ts';
+import { parseResult } from './parse-result.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
 /** A handler together with the parts of its worker definition that apply to each attempt. */
@@ -50,6 +52,17 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
     );
   }
   attempt.onFailure = handler.onFailure;
+  const batching = findBatching(handler);
+  if (batching !== undefined) {
+    attempt.isBatch = true;
+    attempt.startTimeout();
+    return runTraced(attempt, () =>
+      attempt.endWith(new BundleCall(attempt, { ...handler, batching }).run(), toSuccess),
+    );
+  }
+  // A reload has made it a plain handler since the worker received the bundle.
+  if (attempt.message.items !== undefined)
+    return attempt.end(failed('handler_unknown', 'Not a batch handler', 'reassign'));
   const { context, codec } = attempt;
   try {
     context.payload = codec.decode(work.payload, 'payload');
@@ -67,6 +80,10 @@ export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string
     else if (isPlain) runPlain(handler, context.payload, attempt);
     else attempt.endWith(runMiddleware(middleware, attempt.context, validated), toSuccess);
   };
+  runTraced(attempt, run);
+}
+
+function runTraced(attempt: RunningAttempt, run: () => void): void {
   const api = tracing();
   if (api === undefined) run();
   else api.then((loaded) => runInSpan(loaded, attempt, run)).catch((thrown) => attempt.end(toHandlerFailure(thrown)));
@@ -121,18 +138,6 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
     throw new AttemptError(failure);
   await durable.endIfSuspended();
   return result;
-}
-
-/** Returns the result without the fields that its schema removes. */
-async function parseResult({ result: schema }: Handler, result: unknown): Promise<unknown> {
-  if (schema === undefined) return result;
-  // A schema may change its input in place.
-  const output = await check(schema, copyArgument(result));
-  if (!output.ok) throw new AttemptError(failed('result_invalid', `Invalid result: ${output.message}`, 'policy'));
-  const [part] = listNewParts(output.value, result, 'result');
-  if (part === undefined) return output.value;
-  const message = `The result schema adds or changes ${part.path.slice(0, 200)}. ${NEVER_STORED} Convert the value in the handler.`;
-  throw new AttemptError(failed('result_invalid', message, 'never'));
 }
 
 function toSuccess(result: unknown): AttemptResult {

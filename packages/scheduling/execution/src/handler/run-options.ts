@@ -1,12 +1,13 @@
 import {
   checkHandler,
+  findBatching,
   isDurable,
   listSensitive,
   pickStartOptions,
   type StartOptions,
   toAttemptOptions,
 } from '@reeve/sdk/in-handler';
-import type { AttemptOptions } from '@reeve/tasks';
+import type { AttemptOptions, BatchPolicy } from '@reeve/tasks';
 import type { HostedHandler } from './run-handler.ts';
 
 /** The options of a handler that affect scheduling within a worker. */
@@ -17,6 +18,8 @@ export interface HandlerRunOptions extends StartOptions {
   readonly concurrency?: number;
   /** Whether it is a durable handler. */
   readonly durable?: true;
+  /** Present for a batch handler. */
+  readonly batch?: BatchPolicy;
   /** Whether it pins its tasks to the worker's release. */
   readonly pinned?: true;
   /** The options of tasks whose submitter did not set them. */
@@ -39,7 +42,9 @@ export function collectRunOptions(handlers: ReadonlyMap<string, HostedHandler>):
 function toRunOptions(handler: HostedHandler): HandlerRunOptions {
   const { isolate, concurrency, defaults } = handler;
   const sensitive = listSensitive(handler);
+  const batch = findBatching(handler)?.policy;
   return {
+    ...(batch && { batch }),
     ...(isolate !== undefined && { isolate }),
     ...(concurrency !== undefined && { concurrency }),
     ...(isDurable(handler) && { durable: true }),

@@ -100,6 +100,8 @@ export class RunningAttempt {
   /** Called when the handler has returned or thrown, even if the attempt has ended without it. */
   onReturn: (() => void) | undefined;
   hasReturned = false;
+  /** Whether it calls a batch handler. */
+  isBatch = false;
   /** Whether `isUnreachable` works. It costs a weak reference for each attempt. */
   tracksReachability = false;
   /** The `onError` hook. Cleared when it has been called. */
@@ -330,13 +332,14 @@ export class RunningAttempt {
     if (!this.isAborted) this.logger.warn(`A submit that the handler did not await has failed: ${messageOf(error)}`);
   }
 
-  /** Calls `onError`, at most once. The executor calls this with the failure that it reports to the worker. */
+  /** Calls `onError`, at most once for each task. The executor calls this with the failure that it reports to the worker. */
   reportFailure(failure: Failure): void {
-    const { onFailure } = this;
-    const attempt = onFailure && toFailedAttempt(this.message, failure);
-    if (onFailure === undefined || attempt === undefined) return;
-    this.onFailure = undefined;
-    onFailure(this.#thrown === undefined ? new AttemptError(failure) : this.#thrown.value, attempt);
+    const { onFailure, message } = this;
+    if (onFailure === undefined) return;
+    for (const attempt of (message.items ?? [message]).flatMap((one) => toFailedAttempt(one, failure) ?? [])) {
+      this.onFailure = undefined;
+      onFailure(this.#thrown === undefined ? new AttemptError(failure) : this.#thrown.value, attempt);
+    }
   }
 
   /** True once garbage collection has shown that the handler's promise can never resolve. */

@@ -6,6 +6,7 @@ import type { AbortReason } from '../attempt/messages.ts';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
 import type { RunOptionsByHandler } from '../handler/run-options.ts';
 import type { WaitState } from '../handler/running-attempt.ts';
+import { BundleAttempts, shareReports } from './bundle-attempts.ts';
 import type { Executor, ExecutorGroup, ExecutorHost, Supervisor } from './executor.ts';
 import { HandlerCatalog } from './handler-catalog.ts';
 import { PoolError } from './pool-error.ts';
@@ -31,6 +32,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   readonly #supervisor: Supervisor | undefined;
   readonly #gate: StartGate;
   readonly #devices: DevicePool<AttemptSpec>;
+  readonly #bundles = new BundleAttempts();
   #queue = new Map<TaskId, AttemptSpec>();
   readonly #active = new Map<AttemptSpec, Executor>();
   readonly #slotless = new Set<AttemptSpec>();
@@ -54,7 +56,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     this.#slots = slots;
     this.#devices = new DevicePool(devices);
     this.#events = events;
-    this.requests = events.requests;
+    this.requests = shareReports(events.requests);
     this.#gate = new StartGate({ announce: events.announceStart, onSettled: () => this.wake() });
     const { executors, supervisor } = createExecutors(this);
     this.#executors = executors;
@@ -122,7 +124,13 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     }
   }
 
+  addBundle(specs: readonly AttemptSpec[]): void {
+    if (specs.length > 0) this.add(this.#bundles.join(specs));
+  }
+
   abort(spec: AttemptSpec, reason: AbortReason): void {
+    const joined = this.#bundles.findJoined(spec);
+    if (joined !== undefined) return this.#abortItem(spec, joined, reason);
     const executor = this.#active.get(spec);
     if (executor !== undefined) return executor.abort(spec, reason);
     if (this.#queue.get(spec.taskId) !== spec) return;
@@ -183,7 +191,8 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
 
   finished(spec: AttemptSpec, result: AttemptResult): void {
     this.#release(spec);
-    this.#events.onEnd(spec, result);
+    if (spec.items === undefined) this.#events.onEnd(spec, result);
+    else for (const [item, own] of this.#bundles.split(spec, result)) this.#events.onEnd(item, own);
     this.wake();
   }
 
@@ -224,6 +233,17 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
       this.#updateStalled();
       for (const resolve of this.#idleWaiters.splice(0)) resolve();
     });
+  }
+
+  #abortItem(item: AttemptSpec, joined: AttemptSpec, reason: AbortReason): void {
+    const { taskId, items = [] } = joined;
+    if (this.#active.has(joined)) {
+      if (this.#bundles.abort(item, reason)) this.abort(joined, reason);
+    } else if (this.#queue.get(taskId) === joined && items.includes(item)) {
+      this.#queue.delete(taskId);
+      this.addBundle(items.filter((other) => other !== item));
+      this.finished(item, toFailure(abortError(reason)));
+    }
   }
 
   /** If this process was paused beyond its lease, another worker may own the tasks by now. */
@@ -326,7 +346,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     const taken = [...this.#queue.values()].filter((spec) => spec.queuedMs <= queuedMs);
     for (const { taskId } of taken) this.#queue.delete(taskId);
     if (taken.length > 0) this.wake();
-    return taken;
+    return taken.flatMap((spec) => spec.items ?? spec);
   }
 
   #findExecutor(spec: AttemptSpec): Executor | undefined {

@@ -2,9 +2,12 @@ import { messageOf } from '@reeve/base';
 import { toDeclaredOptions } from '@reeve/sdk/requests';
 import {
   type AttemptOptions,
+  type BatchPolicy,
   type Declarations,
   type DeclaredOptions,
   FALLBACK_HANDLER,
+  findUnbatchableOption,
+  isTag,
   isWorkflow,
   type SubmitOnlyOption,
   type Work,
@@ -69,10 +72,12 @@ export class HandlerCatalog {
     this.#sensitive = declared.length === 0 ? undefined : Object.fromEntries(declared);
     this.#declared = new Map();
     this.#problems = new Map();
-    for (const [name, { start }] of given) {
+    for (const [name, own] of given) {
       try {
-        const options = start && toDeclaredOptions(start);
-        if (options && Object.keys(options).length > 0) this.#declared.set(name, options);
+        const options = { ...(own.start && toDeclaredOptions(own.start)), ...(own.batch && { batch: own.batch }) };
+        const problem = findBatchProblem(name, own);
+        if (problem !== undefined) this.#problems.set(name, problem);
+        if (Object.keys(options).length > 0) this.#declared.set(name, options);
       } catch (error) {
         this.#problems.set(name, `Invalid defaults of handler "${name}": ${messageOf(error)}`);
       }
@@ -85,6 +90,10 @@ export class HandlerCatalog {
 
   findKeys(work: HandlerWork): readonly string[] | undefined {
     return this.#declared.get(this.#resolve(work))?.keys;
+  }
+
+  findBatch(work: HandlerWork): BatchPolicy | undefined {
+    return this.#options.get(this.#resolve(work))?.batch;
   }
 
   findSubmitOnly(work: HandlerWork): readonly SubmitOnlyOption[] | undefined {
@@ -133,4 +142,21 @@ export class HandlerCatalog {
   #resolve(work: HandlerWork): string {
     return this.#options.has(work.handler) || isWorkflow({ work }) ? work.handler : FALLBACK_HANDLER;
   }
+}
+
+/** Describes an option that a batch handler cannot have. */
+export function findBatchProblem(name: string, options: HandlerRunOptions): string | undefined {
+  const { batch, start, defaults, submitOnly, durable } = options;
+  if (batch === undefined) return undefined;
+  const subject = `The batch handler "${name.slice(0, 200)}"`;
+  if (name === FALLBACK_HANDLER || durable)
+    return `${subject} cannot be ${durable ? 'durable' : 'the fallback handler'}.`;
+  if (batch.by !== undefined && !isTag(batch.by, 'any'))
+    return `${subject} has an invalid "by". Use the name of a tag: up to 64 letters, digits, ".", "_" and "-".`;
+  const limits = { ...(start && toDeclaredOptions(start)), ...defaults };
+  const option = submitOnly?.includes('debounce') ? '"debounce"' : findUnbatchableOption(limits);
+  return (
+    option &&
+    `${subject} cannot have ${option} in its defaults, which would give every task a call of its own. Remove it, or use a plain handler.`
+  );
 }

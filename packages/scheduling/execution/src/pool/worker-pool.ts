@@ -30,6 +30,7 @@ export interface WorkerPool {
     HandlerCatalog,
     | 'hasDurableFallback'
     | 'declared'
+    | 'findBatch'
     | 'findDefaults'
     | 'findKeys'
     | 'findProblem'
@@ -45,6 +46,8 @@ export interface WorkerPool {
   resize(slots: number): void;
   /** Queues an attempt. Attempts start in this order. */
   add(spec: AttemptSpec): void;
+  /** Queues attempts for one call of a batch handler, in one slot. The call is aborted only once all of them are. */
+  addBundle(specs: readonly AttemptSpec[]): void;
   /** Whether an HTTP worker may be running the attempt already. It must then be added at once. */
   wasDelivered?(spec: AttemptSpec): boolean;
   /** A queued attempt fails at once. A running one fails when its handler returns, or after the grace period. */

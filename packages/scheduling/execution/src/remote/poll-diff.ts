@@ -13,6 +13,8 @@ export interface PollState {
   readonly waiting: readonly string[];
   /** The worker's free slots. */
   readonly free: number;
+  /** The tasks of a bundle share a slot. */
+  readonly findBundle?: (taskId: string) => string | undefined;
 }
 
 /** Task ids by what has to happen to them. */
@@ -28,17 +30,20 @@ export interface PollDiff {
 }
 
 /** Compares the worker's report with the attempts that were sent to it. */
-export function diffPoll({ reported, taken, given, waiting, free }: PollState): PollDiff {
+export function diffPoll({ reported, taken, given, waiting, free, findBundle }: PollState): PollDiff {
   const unreported = [...given].filter(([taskId, fence]) => reported.get(taskId) !== fence);
   const isTaken = ([taskId, fence]: readonly [string, number]) => taken.get(taskId) === fence;
   const redeliver = taskIds(unreported.filter((attempt) => !isTaken(attempt)));
   // A worker that still runs an earlier attempt of a task does not get the next one.
   const possible = waiting.filter((taskId) => !reported.has(taskId));
+  const toSlot = (taskId: string) => findBundle?.(taskId) ?? taskId;
+  const slots = new Set(redeliver.map(toSlot));
+  for (const taskId of possible) if (slots.size < free) slots.add(toSlot(taskId));
   return {
     foreign: taskIds([...reported].filter(([taskId, fence]) => given.get(taskId) !== fence)),
     dropped: taskIds(unreported.filter(isTaken)),
     redeliver,
-    next: possible.slice(0, Math.max(0, free - redeliver.length)),
+    next: possible.filter((taskId) => slots.has(toSlot(taskId))),
   };
 }
 

@@ -36,6 +36,8 @@ interface Delivery extends DeliveredTask {
   announcing?: Promise<Delivery | undefined>;
   /** Set once the worker was asked to stop it. */
   stop?: TaskError;
+  /** Its task is cancelled. In a bundle, it is asked to stop only once all tasks are. */
+  isCancelled?: true;
   timer?: NodeJS.Timeout;
 }
 
@@ -94,6 +96,10 @@ export class RemotePool implements WorkerPool {
     this.#options.onChange();
   }
 
+  addBundle(specs: readonly AttemptSpec[]): void {
+    for (const spec of specs) this.add(spec);
+  }
+
   wasDelivered(spec: AttemptSpec): boolean {
     return this.#findEarlierDelivery(spec) !== undefined;
   }
@@ -109,7 +115,7 @@ export class RemotePool implements WorkerPool {
     const { taskId } = spec;
     const given = this.#delivered.get(taskId);
     if (given?.spec === spec) {
-      if (reason === 'cancelled') this.#requestStop(given, abortError(reason));
+      if (reason === 'cancelled') this.#cancel(given);
       else this.#remove(given);
     } else if (this.#waiting.get(taskId) === spec) {
       this.#waiting.delete(taskId);
@@ -164,7 +170,8 @@ export class RemotePool implements WorkerPool {
   end({ taskId }: DeliveredTask, end: AttemptResult): void {
     const given = this.#delivered.get(taskId);
     if (given === undefined) return;
-    const { stop: error, spec, at: startedAt } = given;
+    const { spec, at: startedAt } = given;
+    const error = given.stop ?? (given.isCancelled && abortError('cancelled'));
     this.#remove(given);
     this.#options.onEnd(spec, error === undefined ? end : { kind: 'failed', error, retry: 'policy', startedAt });
     this.#changed();
@@ -210,7 +217,8 @@ export class RemotePool implements WorkerPool {
     const waiting = [...this.#waiting]
       .filter(([, spec]) => !this.#withheld.has(spec) && hasRoom(spec))
       .map(([id]) => id);
-    const { dropped, redeliver, next } = diffPoll({ reported: running, taken, given, waiting, free });
+    const findBundle = (taskId: string) => (this.#waiting.get(taskId) ?? this.#delivered.get(taskId)?.spec)?.bundleId;
+    const { dropped, redeliver, next } = diffPoll({ reported: running, taken, given, waiting, free, findBundle });
     for (const taskId of dropped) this.#drop(this.#delivered.get(taskId));
     const tasks = [
       ...redeliver.map((taskId) => this.#delivered.get(taskId)),
@@ -253,6 +261,15 @@ export class RemotePool implements WorkerPool {
       given.timer = setTimeout(() => this.#requestStop(given, timeoutError(timeoutMs)), leftMs);
     }
     return given;
+  }
+
+  #cancel(given: Delivery): void {
+    const { bundleId } = given.spec;
+    const isPeer = (other: Delivery) => other.spec.bundleId === bundleId;
+    const call = bundleId === undefined ? [given] : [...this.#delivered.values()].filter(isPeer);
+    given.isCancelled = true;
+    if (call.every(({ isCancelled }) => isCancelled))
+      for (const one of call) this.#requestStop(one, abortError('cancelled'));
   }
 
   #requestStop(given: Delivery, error: TaskError): void {

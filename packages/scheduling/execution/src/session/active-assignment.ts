@@ -138,6 +138,7 @@ function toAttemptSpec(
     attempt: assignment.attempt,
     fence,
     batch: batch ?? assignment.batch,
+    bundleId: assignment.bundle?.id,
     timeoutMs,
     work,
     repeat,

@@ -17,13 +17,14 @@ import { decryptInputs } from '../encryption/decrypt-inputs.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, isWorkflow, toActiveAssignment, validateAssignment } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';
+import { BundleGatherer } from './bundle-gatherer.ts';
 import type { DurableAssignments } from './durable-assignments.ts';
 import type { HeldAssignments } from './held-assignments.ts';
 import { Lateness } from './lateness.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import { findPinError, isPinnedElsewhere } from './pinned-work.ts';
 import type { SessionPhase, WorkerSessionOptions } from './session-options.ts';
-import { findDefaultsError, withHandlerDefaults } from './task-defaults.ts';
+import { findBatchError, findDefaultsError, fitsHandler, withHandlerDefaults } from './task-defaults.ts';
 import type { ValueTransfers } from './value-transfers.ts';
 import type { WorkerRegistration } from './worker-registration.ts';
 
@@ -50,6 +51,7 @@ interface AssignmentIntakeOptions
 /** Acts on what the primary writes for a worker: starts or refuses each new assignment, and passes on cancellations. */
 export class AssignmentIntake {
   readonly watcher: AssignmentWatcher;
+  readonly bundles = new BundleGatherer((tasks) => this.#startBundle(tasks));
   readonly #options: AssignmentIntakeOptions;
   readonly #workerId: string;
   readonly #held: HeldAssignments;
@@ -95,6 +97,7 @@ export class AssignmentIntake {
     const receiver = { workerId: this.#workerId, release: this.#options.origin.release };
     const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), receiver, performance.now());
     this.#held.add(active);
+    this.bundles.add(active);
     this.#options.lease.wake();
     if (this.#options.phase() !== 'accepting' || this.#held.all.size > ASSIGNMENTS_MAX)
       return this.#held.handBackOne(active);
@@ -104,6 +107,7 @@ export class AssignmentIntake {
     const error =
       validateAssignment(task, this.#workerId, settings.commands) ??
       findPinError(task, receiver.release, pool) ??
+      findBatchError(task, pool) ??
       findDefaultsError(task, { handlers: pool.handlers, hasBegun: active.hasBegun });
     if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
@@ -200,8 +204,22 @@ export class AssignmentIntake {
   }
 
   #start(active: ActiveAssignment, spec: AttemptSpec): void {
-    this.#options.pool.add(spec);
+    const { pool } = this.#options;
+    if (spec.bundleId !== undefined && pool.wasDelivered?.(spec) !== true) return this.bundles.ready(active);
+    this.bundles.remove(active);
+    pool.add(spec);
     if (active.phase === 'open' && active.assignment.cancel === 'requested') this.#cancel(active);
+  }
+
+  #startBundle(tasks: readonly ActiveAssignment[]): void {
+    const { pool, phase } = this.#options;
+    const specs: AttemptSpec[] = [];
+    for (const active of tasks) {
+      if (active.assignment.cancel === 'requested') this.#cancelUnstarted(active);
+      else specs.push(active.attemptSpec as AttemptSpec);
+    }
+    if (phase() === 'accepting' && fitsHandler(specs, pool)) pool.addBundle(specs);
+    else this.#held.handBack(specs);
   }
 
   /**

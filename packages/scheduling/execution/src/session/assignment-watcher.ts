@@ -120,17 +120,17 @@ export class AssignmentWatcher {
 
   /** Resolves when all known assignments have been read. */
   async settled(): Promise<void> {
-    if (this.#isSettled()) return;
+    if (this.isSettled) return;
     await new Promise<void>((resolve) => this.#onSettled.push(resolve));
   }
 
-  #isSettled(): boolean {
+  get isSettled(): boolean {
     const left = this.#new.size + this.#changed.size + this.#newBatches.size;
     return this.#closed || (left === 0 && this.#inFlight === 0);
   }
 
   #notifySettled(): void {
-    if (this.#isSettled()) for (const resolve of this.#onSettled.splice(0)) resolve();
+    if (this.isSettled) for (const resolve of this.#onSettled.splice(0)) resolve();
   }
 
   close(): void {

@@ -44,6 +44,8 @@ interface HeldAssignmentsOptions
   readonly phase: () => SessionPhase;
   /** Called when the end of an assignment is written, so that the task may be assigned again. */
   readonly onReleased: (taskId: TaskId) => void;
+  /** Called when an assignment is no longer open. */
+  readonly onClosed: (active: ActiveAssignment) => void;
   readonly onLeaseExpired: (reason: string) => void;
 }
 
@@ -199,7 +201,7 @@ export class HeldAssignments {
     this.writer.finish({ kind: 'retry', taskId, record, batch });
   }
 
-  handBack(specs: readonly AttemptSpec[]): void {
+  handBack(specs: readonly Pick<AttemptSpec, 'taskId'>[]): void {
     for (const { taskId } of specs) {
       const active = this.#assignments.get(taskId);
       if (active?.phase === 'open') this.handBackOne(active);
@@ -244,6 +246,7 @@ export class HeldAssignments {
     this.#durable.release(active);
     this.#transfers.release(active);
     this.#streams.release(active);
+    this.#options.onClosed(active);
   }
 
   #identify({ taskId, batch }: Completion): AttemptIdentity {

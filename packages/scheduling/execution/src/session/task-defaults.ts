@@ -1,5 +1,13 @@
 import type { AssignedTask } from '@reeve/task-store';
-import { applyHandlerDefaults, findUnappliedOption, hasTooManyKeys, KEYS_MAX, type TaskError } from '@reeve/tasks';
+import {
+  applyHandlerDefaults,
+  findBatchKey,
+  findUnappliedOption,
+  hasTooManyKeys,
+  KEYS_MAX,
+  type TaskError,
+} from '@reeve/tasks';
+import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 
 /** Gives an assigned task the default options of its handler, unless its submitter set them. */
@@ -34,4 +42,21 @@ export function findDefaultsError(
   if (name === undefined) return undefined;
   const message = `The handler "${work.handler}" has the default "${name}", which only a submit can apply. Submit with the handler object, or pass "${name}" with the task.`;
   return { code: 'defaults_not_applied', message };
+}
+
+/** Returns the error for a task that lacks the tag by which its batch handler groups tasks. */
+export function findBatchError({ spec }: AssignedTask, { handlers }: WorkerPool): TaskError | undefined {
+  if (spec.kind !== 'found' || spec.value.work.kind !== 'handler') return undefined;
+  const by = handlers?.findBatch(spec.value.work)?.by;
+  if (by === undefined || findBatchKey(spec.value, by) !== undefined) return undefined;
+  const message = `The batch handler "${spec.value.work.handler}" groups its tasks by the tag "${by}", which this task lacks. Submit it with that tag.`;
+  return { code: 'batch_key_missing', message };
+}
+
+/** Whether the handler can take these attempts in one call. A reload may have changed it since the primary grouped them. */
+export function fitsHandler(specs: readonly AttemptSpec[], { handlers }: WorkerPool): boolean {
+  const work = specs[0]?.work;
+  const policy = work?.kind === 'handler' ? handlers?.findBatch(work) : undefined;
+  if (policy === undefined || specs.length > policy.size) return false;
+  return new Set(specs.map((spec) => findBatchKey(spec, policy.by))).size === 1;
 }

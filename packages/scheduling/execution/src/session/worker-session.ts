@@ -8,6 +8,7 @@ import { AttemptValues } from '../values/attempt-values.ts';
 import { AssignmentIntake } from './assignment-intake.ts';
 import type { AssignmentWatcher } from './assignment-watcher.ts';
 import { AttemptRequests } from './attempt-requests.ts';
+import type { BundleGatherer } from './bundle-gatherer.ts';
 import { DurableAssignments } from './durable-assignments.ts';
 import { HeldAssignments } from './held-assignments.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
@@ -35,6 +36,7 @@ export class WorkerSession {
   readonly #lease: LeaseKeeper;
   readonly #registration: WorkerRegistration;
   readonly #watcher: AssignmentWatcher;
+  readonly #bundles: BundleGatherer;
   readonly #held: HeldAssignments;
   readonly #live: LiveSettings;
   readonly #progress: ProgressWriter;
@@ -92,9 +94,12 @@ export class WorkerSession {
     this.#held = new HeldAssignments({
       ...parts,
       onReleased: (taskId) => this.#watcher.released(taskId),
+      onClosed: (active) => this.#bundles.remove(active),
       onLeaseExpired: (reason) => this.#lose(reason),
     });
-    this.#watcher = new AssignmentIntake({ ...parts, held: this.#held, lease: this.#lease }).watcher;
+    const intake = new AssignmentIntake({ ...parts, held: this.#held, lease: this.#lease });
+    this.#watcher = intake.watcher;
+    this.#bundles = intake.bundles;
     const isOver = () => this.#phase === 'over';
     this.requests = new AttemptRequests({
       ...parts,
@@ -208,6 +213,7 @@ export class WorkerSession {
     // The phase is only a hint for the primary. Tasks that it still assigns are handed back.
     this.#registration.publish();
     this.#durable.drain();
+    this.#held.handBack(this.#bundles.takeAll());
     this.#held.handBack(pool.takeUnstarted());
     this.#held.handBack(this.#transfers.downloading);
     pool.requeueWaiting?.();
@@ -265,7 +271,9 @@ export class WorkerSession {
 
   #onLeaseRenewed(): void {
     const { pool, client } = this.#options;
-    this.#held.handBack(pool.takeWaiting(performance.now() - HAND_BACK_MS));
+    const sinceMs = performance.now() - HAND_BACK_MS;
+    this.#held.handBack(pool.takeWaiting(sinceMs));
+    if (this.#watcher.isSettled) this.#held.handBack(this.#bundles.takeIncomplete(sinceMs));
     if (client.state === 'connected') this.#registration.publishIfStale();
   }
 

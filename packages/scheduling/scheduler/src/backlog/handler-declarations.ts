@@ -1,4 +1,5 @@
 import {
+  type BatchPolicy,
   type DeclaredOptions,
   FALLBACK_HANDLER,
   findDefaultsChange,
@@ -79,11 +80,23 @@ export class HandlerDeclarations {
     return found;
   }
 
+  /** Like `find`, but undefined for a batch handler without defaults, whose tasks need no check. */
+  findDefaults(queue: string, handler: string): DeclaredOptions | undefined {
+    const declared = this.find(queue, handler);
+    return declared?.batch !== undefined && Object.keys(declared).length === 1 ? undefined : declared;
+  }
+
+  /** Returns how such tasks are grouped, if their handler is a batch handler. */
+  findPolicy(queue: string, handler: string | undefined): BatchPolicy | undefined {
+    return this.isEmpty || handler === undefined ? undefined : this.find(queue, handler)?.batch;
+  }
+
   /** Returns the defaults of a task's handler, if the spec lacks some of them. */
   findLacking(spec: Pick<StoredSpec, 'value' | 'isDue'>): DeclaredOptions | undefined {
     if (this.isEmpty) return undefined;
     const { queue, work }: TaskSpec = spec.value;
-    const declared = work.kind === 'handler' && !isWorkflow({ work }) ? this.find(queue, work.handler) : undefined;
+    const declared =
+      work.kind === 'handler' && !isWorkflow({ work }) ? this.findDefaults(queue, work.handler) : undefined;
     return declared && findDefaultsChange(spec, declared) && declared;
   }
 

@@ -1,6 +1,7 @@
 import {
   type Assignment,
   addOrderedKeys,
+  type Bundle,
   findKeepableKeys,
   findNextCost,
   isDebounced,
@@ -17,6 +18,7 @@ import {
 } from '@reeve/tasks';
 import type { Tenant } from '../fairness/pool.ts';
 import type { QueueUsage } from '../fairness/queue-usage.ts';
+import type { RunningBundle } from '../placement/running-bundle.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 import { toCompactNumber } from './compact-number.ts';
 
@@ -66,6 +68,7 @@ interface AttemptHistory {
   readonly isCleaningUp: boolean;
   /** Replaces the cost in its spec. */
   readonly cost: TaskSpec['cost'];
+  readonly half: Bundle | undefined;
   /** Retry record writes seen so far, and that count at the start of the last finished read and of the current one. */
   readonly writes: number;
   readonly readAt: number;
@@ -79,6 +82,7 @@ const UNTRIED: AttemptHistory = {
   keptKeys: NO_KEYS,
   isCleaningUp: false,
   cost: undefined,
+  half: undefined,
   writes: 0,
   readAt: 0,
   readingAt: 0,
@@ -119,6 +123,7 @@ class Details {
   submission = UNORDERED;
   history = UNTRIED;
   reservedFor: WorkerLoad | undefined = undefined;
+  bundle: RunningBundle | undefined = undefined;
   isOutdated = false;
   wasRead = false;
   isRetryInherited = false;
@@ -348,6 +353,26 @@ export class PendingTask {
     PendingTask.#edit(this).reservedFor = load;
   }
 
+  /** Its bundle, while it is reserved or assigned. */
+  get bundle(): RunningBundle | undefined {
+    return this.#details.bundle;
+  }
+
+  set bundle(bundle: RunningBundle | undefined) {
+    PendingTask.#edit(this).bundle = bundle;
+  }
+
+  /** Whether another task of its bundle counts in its place. */
+  get isPassenger(): boolean {
+    const { bundle } = this.#details;
+    return bundle !== undefined && bundle.carrier !== this.taskId;
+  }
+
+  /** The half of a split bundle with which it runs next. */
+  get half(): Bundle | undefined {
+    return this.#details.history.half;
+  }
+
   /** Since when it counts towards the share of its tenant, if it does. Maintained by `FairShares`. */
   get slotSince(): number | undefined {
     return this.#details.slotSince;
@@ -419,7 +444,14 @@ export class PendingTask {
     // release.
     const keptKeys = lastEnd === undefined ? recorded : addOrderedKeys(recorded, details);
     const cost = findNextCost(details, record);
-    details.history = { ...details.history, readAt: details.history.readingAt, keptKeys, isCleaningUp, cost };
+    details.history = {
+      ...details.history,
+      readAt: details.history.readingAt,
+      keptKeys,
+      isCleaningUp,
+      cost,
+      half: record?.half,
+    };
     if (record === undefined) return;
     details.time = this.time;
     details.history = { ...details.history, attempts: record.attempts, next: toNextAssignment(record, 'repeatable') };

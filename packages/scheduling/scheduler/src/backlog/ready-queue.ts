@@ -24,6 +24,8 @@ export class ReadyQueue {
   delayed = 0;
   /** Number of tasks blocked by a key. */
   parked = 0;
+  /** Whether its tasks have to be read again if their handler turns out to be a batch handler. */
+  needsSpecsToBundle = false;
   readonly #tasks = new FairQueue(({ stage }) => stage === 'ready');
   readonly #owner: Owner;
   #hasWorkers = false;

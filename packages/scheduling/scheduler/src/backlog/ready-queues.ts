@@ -46,6 +46,11 @@ export class ReadyQueues {
 }
 
 function toKey(requirements: TaskRequirements): string {
+  const { bundling } = requirements;
+  return bundling === undefined ? toWorkerKey(requirements) : JSON.stringify([toWorkerKey(requirements), bundling]);
+}
+
+function toWorkerKey(requirements: TaskRequirements): string {
   const { queue, repeat, prefetch, handler, hasJournal, on, memoryMb, needs, isPinned } = requirements;
   const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''} ${handler ?? ''}`;
   return (on ?? memoryMb ?? needs) === undefined ? key : `${JSON.stringify([on, memoryMb, needs, isPinned])} ${key}`;

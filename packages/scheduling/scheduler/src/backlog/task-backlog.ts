@@ -1,5 +1,13 @@
 import { TimerHeap } from '@reeve/base';
-import { type TaskRequirements, toRequirements } from '@reeve/tasks';
+import {
+  type BatchPolicy,
+  type Bundling,
+  needsSpecToBundle,
+  type TaskId,
+  type TaskRequirements,
+  toBundling,
+  toRequirements,
+} from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FairShares } from '../fairness/fair-shares.ts';
 import type { Gates } from '../gates/gates.ts';
@@ -11,6 +19,13 @@ import { type ReadPace, UnreadTasks } from './unread-tasks.ts';
 
 const ENTERS_FROM: ReadonlySet<Stage> = new Set(['away', 'locked', 'reading', 'reserved']);
 
+interface TaskBacklogOptions {
+  readonly readyQueues: ReadyQueues;
+  readonly workers: WorkerLoads;
+  readonly gates: Gates;
+  readonly findView: (taskId: TaskId) => TaskView | undefined;
+}
+
 /** The waiting tasks, ordered for reading, for becoming due and for starting. */
 export class TaskBacklog {
   readonly shares = new FairShares();
@@ -19,10 +34,12 @@ export class TaskBacklog {
   readonly #readyQueues: ReadyQueues;
   readonly #workers: WorkerLoads;
   readonly #gates: Gates;
+  readonly #findView: TaskBacklogOptions['findView'];
   /** Ready queues that have lost their last task since the last sweep. */
   readonly #emptied = new Set<ReadyQueue>();
 
-  constructor(readyQueues: ReadyQueues, workers: WorkerLoads, gates: Gates) {
+  constructor({ readyQueues, workers, gates, findView }: TaskBacklogOptions) {
+    this.#findView = findView;
     this.#readyQueues = readyQueues;
     this.#workers = workers;
     this.#gates = gates;
@@ -91,9 +108,14 @@ export class TaskBacklog {
     task.beginReading();
   }
 
-  learnSpec(task: PendingTask, spec: StoredSpec): void {
+  /** @param policy that of its batch handler. It needs the whole spec, so a task with a reduced one is read again later. */
+  learnSpec(task: PendingTask, spec: StoredSpec, policy?: BatchPolicy): void {
     if (task.requirements !== undefined) return;
-    task.learnSpec(spec, this.#addMember(spec.requirements ?? toRequirements(spec.value)));
+    const own = spec.requirements ?? toRequirements(spec.value);
+    const bundling = policy && spec.requirements === undefined && toBundling(spec.value, policy, spec.bytes);
+    task.learnSpec(spec, this.#addMember(bundling ? { ...own, bundling } : own));
+    if (spec.requirements !== undefined || needsSpecToBundle(spec.value))
+      (this.#readyQueues.ofTask(task) as ReadyQueue).needsSpecsToBundle = true;
     this.shares.enrol(task, spec.value);
   }
 
@@ -103,12 +125,33 @@ export class TaskBacklog {
     if (previous === undefined || !ENTERS_FROM.has(task.stage)) return;
     const { requirements } = previous;
     if (requirements.hasJournal || requirements.isWorkflow) return;
-    task.requirements = this.#addMember({ ...requirements, hasJournal: true });
+    this.#move(task, { ...requirements, hasJournal: true });
+  }
+
+  /** Moves a task to the ready queue of its half of a split bundle, or back from there. Call it before `enter`. */
+  joinHalf(task: PendingTask): void {
+    const { requirements, half } = task;
+    if (requirements?.bundling === undefined || requirements.bundling.half?.id === half?.id) return;
+    if (!ENTERS_FROM.has(task.stage)) return;
+    this.setBundling(task, { ...requirements.bundling, half });
+  }
+
+  /** Changes the ready queue of a task that is not in the backlog. */
+  setBundling(task: PendingTask, bundling: Bundling): void {
+    this.#move(task, { ...(task.requirements as TaskRequirements), bundling });
+  }
+
+  #move(task: PendingTask, requirements: TaskRequirements): void {
+    const previous = this.#readyQueues.ofTask(task) as ReadyQueue;
+    task.requirements = this.#addMember(requirements);
+    (this.#readyQueues.ofTask(task) as ReadyQueue).needsSpecsToBundle ||= previous.needsSpecsToBundle;
     this.#removeMember(previous);
   }
 
   /** Counts a task towards its limits and its tenant's share, or no longer, according to its current state. */
   updateUsage(view: TaskView): void {
+    const task = view.pending;
+    if (task !== undefined && view.phase !== 'assigned' && task.stage !== 'reserved') this.#leaveBundle(task);
     this.#gates.concurrency.update(view);
     this.shares.update(view);
   }
@@ -130,12 +173,21 @@ export class TaskBacklog {
 
   /** Drops a finished or deleted task. */
   forget(task: PendingTask): void {
+    this.#leaveBundle(task);
     this.leave(task);
     const readyQueue = this.#readyQueues.ofTask(task);
     if (readyQueue === undefined) return;
     this.shares.forget(task);
     task.requirements = undefined;
     this.#removeMember(readyQueue);
+  }
+
+  #leaveBundle(task: PendingTask): void {
+    if (task.bundle === undefined) return;
+    const carrier = task.bundle.remove(task.taskId);
+    task.bundle = undefined;
+    const view = carrier && this.#findView(carrier);
+    if (view !== undefined) this.updateUsage(view);
   }
 
   /** Returns the requirements that all members of the ready queue share. */

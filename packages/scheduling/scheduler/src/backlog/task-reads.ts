@@ -1,9 +1,12 @@
 import {
+  type BatchPolicy,
   type DeclaredOptions,
   findValue,
+  isSamePolicy,
   type RecordResult,
   type RetryRecord,
   type TaskSpec,
+  toBundling,
   toTaskProgress,
   type UniqueRecord,
 } from '@reeve/tasks';
@@ -23,6 +26,7 @@ import type { LimitedSteps } from '../steps/limited-steps.ts';
 import type { HandlerDeclarations } from './handler-declarations.ts';
 import type { KeptRecords } from './kept-records.ts';
 import type { PendingTask, StoredSpec } from './pending-task.ts';
+import type { ReadyQueue } from './ready-queue.ts';
 import type { ReadyQueues } from './ready-queues.ts';
 import type { TaskBacklog } from './task-backlog.ts';
 import type { TaskSpecs } from './task-specs.ts';
@@ -45,6 +49,8 @@ export interface IncompleteTask {
 }
 
 const NONE: readonly never[] = [];
+/** Keeps the regrouping of a large backlog from blocking the event loop. */
+const REGROUPS_MAX = 2_000;
 
 interface TaskReadsOptions {
   readonly cluster: ClusterState;
@@ -83,6 +89,7 @@ export class TaskReads {
   readonly #census: TaskCensus;
   readonly #outcomes: HandlerOutcomes;
   readonly #declarations: HandlerDeclarations;
+  readonly #misgrouped = new Set<ReadyQueue>();
   readonly #incomplete: IncompleteTask[] = [];
   /** Tasks assigned by an earlier primary, whose queues are unread. */
   readonly #inherited: PendingTask[] = [];
@@ -179,10 +186,42 @@ export class TaskReads {
     const task = view.pending;
     const { queue, handler } = task?.requirements ?? {};
     if (task?.isUntried !== true || queue === undefined || handler === undefined) return;
-    const kept = this.#declarations.find(queue, handler) && this.#records.find(view);
+    const kept = this.#declarations.findDefaults(queue, handler) && this.#records.find(view);
     if (kept === undefined || this.#declarations.findLacking(kept.spec) === undefined) return;
     if (view.phase === 'assigned' || task.stage === 'reserved') task.spec = 'outdated';
     else if (view.phase === 'waiting') this.#waiting.reread(view);
+  }
+
+  /**
+   * Returns whether the tasks of a ready queue were grouped by another policy than their handler has now, for example before
+   * the first worker joined. Follow with `regroup` after the plan, which refers to them.
+   */
+  readonly requestRegroup = (readyQueue: ReadyQueue): boolean => {
+    const { queue, handler, bundling } = readyQueue.requirements;
+    if (isSamePolicy(bundling?.policy, this.#declarations.findPolicy(queue, handler))) return false;
+    this.#misgrouped.add(readyQueue);
+    return true;
+  };
+
+  /** Moves the first tasks of those ready queues to their groups, or has them read again. That wakes the queue for the next plan. */
+  regroup(): void {
+    if (this.#misgrouped.size === 0) return;
+    for (const readyQueue of this.#misgrouped) {
+      const { queue, handler } = readyQueue.requirements;
+      const policy = readyQueue.needsSpecsToBundle ? undefined : this.#declarations.findPolicy(queue, handler);
+      for (let count = 0; count < REGROUPS_MAX && readyQueue.ready > 0; count += 1)
+        this.#regroupTask(readyQueue.peek() as PendingTask, policy);
+    }
+    this.#misgrouped.clear();
+  }
+
+  #regroupTask(task: PendingTask, policy: BatchPolicy | undefined): void {
+    const view = this.#cluster.task(task.taskId) as TaskView;
+    const kept = policy && this.#records.find(view)?.spec;
+    if (policy === undefined || kept === undefined) return this.#waiting.reread(view);
+    this.#backlog.leave(task);
+    this.#backlog.setBundling(task, toBundling(kept.value, policy, kept.bytes));
+    this.#waiting.enter(task);
   }
 
   /** Suspends a task in the `reading` stage, or adds it to the backlog. `record` is undefined if it no longer exists. */

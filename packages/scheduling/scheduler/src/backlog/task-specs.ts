@@ -89,7 +89,9 @@ export class TaskSpecs {
   apply(task: PendingTask, spec: StoredSpec): void {
     this.#deadlines.learn(task, spec.value);
     if (task.requirements === undefined) this.#records.learnSpec(task, spec);
-    this.#backlog.learnSpec(task, spec);
+    const { queue, work } = spec.value;
+    const policy = this.#declarations.findPolicy(queue, work.kind === 'handler' ? work.handler : undefined);
+    this.#backlog.learnSpec(task, spec, policy);
     this.#preloaded.request(task.keys);
     const earlier =
       task.after === undefined || task.after === 'none' ? undefined : this.#cluster.task(task.after)?.pending;

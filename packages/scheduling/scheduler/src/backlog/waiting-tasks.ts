@@ -110,6 +110,7 @@ export class WaitingTasks {
   enter(task: PendingTask): void {
     const view = this.#cluster.task(task.taskId);
     if (view?.hasJournal) this.#backlog.requireResumer(task);
+    this.#backlog.joinHalf(task);
     // Hold a task back for its request only once its spec is read. An unread parent holds back its children, which it
     // may be waiting for.
     const isPreparing = view !== undefined && task.requirements !== undefined && this.#requests.holdBack(view);

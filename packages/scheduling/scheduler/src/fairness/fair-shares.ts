@@ -117,7 +117,8 @@ export class FairShares {
    */
   #count(task: PendingTask, state: 'taken' | 'free'): void {
     const { tenant, slotSince: since } = task;
-    const holdsSlot = state === 'taken' && !task.isParent && task.requirements?.prefetch !== 'no_slot';
+    const holdsSlot =
+      state === 'taken' && !task.isParent && !task.isPassenger && task.requirements?.prefetch !== 'no_slot';
     if (tenant === undefined || holdsSlot === (since !== undefined)) return;
     task.slotSince = holdsSlot ? this.#now : undefined;
     if (since !== undefined && since > 0) this.#freed.push({ tenant, since });

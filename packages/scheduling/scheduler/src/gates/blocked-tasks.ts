@@ -92,6 +92,8 @@ export class BlockedTasks {
   }
 
   openAllKeys(): void {
+    // The ready queues of batch handlers wait for their keys as a whole.
+    this.openAllQueues();
     for (const line of this.lines()) {
       line.reset();
       this.#opened.add(line);

@@ -104,7 +104,7 @@ export class ConcurrencyGate implements Gate {
     const task = view.pending;
     const isTaken = view.phase === 'assigned' || task?.stage === 'reserved';
     const mayKeepKeys = this.#hasSeenKeys && view.retried && view.phase === 'waiting';
-    if (!isTaken && !mayKeepKeys) return this.#count(view, undefined);
+    if ((!isTaken && !mayKeepKeys) || task?.isPassenger) return this.#count(view, undefined);
     if (task?.requirements !== undefined) {
       const kept = task.keptKeys.length > 0 ? task.keptKeys : undefined;
       if (!isTaken) return this.#count(view, kept);

@@ -5,6 +5,7 @@ import type { TaskView } from '../cluster/task-view.ts';
 import { PendingStep } from '../steps/pending-step.ts';
 import { BlockedTasks } from './blocked-tasks.ts';
 import { BreakerGate } from './breaker-gate.ts';
+import { BundleGate } from './bundle-gate.ts';
 import { ConcurrencyGate } from './concurrency-gate.ts';
 import { type Allowance, type Gate, isBlocking, type KeyBlock, NONE } from './gate.ts';
 import { PauseGate } from './pause-gate.ts';
@@ -19,6 +20,7 @@ export interface GatesOptions {
   /** The start of the term. */
   readonly now: number;
   readonly findView: (taskId: TaskId) => TaskView | undefined;
+  readonly findReadyQueue: (task: PendingTask) => ReadyQueue | undefined;
   /** Whether an accepting worker is eligible for the task. */
   readonly isServed: (task: PendingTask) => boolean;
   /** Whether waiting parents may hold its resources. Its reservation could then keep their children from starting. */
@@ -40,7 +42,7 @@ export class Gates {
   /** A task that several gates block waits for the first of them. */
   readonly #all: readonly Gate[];
 
-  constructor({ now, findView, isServed, mayWaitForParents, listAncestors }: GatesOptions) {
+  constructor({ now, findView, findReadyQueue, isServed, mayWaitForParents, listAncestors }: GatesOptions) {
     const isRunnable = (task: PendingTask): boolean =>
       task instanceof PendingStep || (isServed(task) && this.pauses.ofQueue(task).length === 0);
     this.isRunnable = isRunnable;
@@ -59,7 +61,14 @@ export class Gates {
     this.concurrency = new ConcurrencyGate({ blocked, reservations, findView });
     this.serial = new SerialGate(blocked, this.concurrency, (taskId) => findView(taskId)?.pending);
     this.rates = new RateGate({ blocked, reservations, now });
-    this.#all = [this.pauses, this.breakers, this.serial, this.concurrency, this.rates];
+    this.#all = [
+      this.pauses,
+      this.breakers,
+      this.serial,
+      this.concurrency,
+      this.rates,
+      new BundleGate(findReadyQueue, now),
+    ];
   }
 
   /** When a blocked task may be able to start. */
@@ -112,7 +121,7 @@ export class Gates {
     return this.rates.isHeld(key) || (breaker !== undefined && isBlocking(breaker));
   }
 
-  /** Has a ready queue wait for the result of `findQueueBlock`. */
+  /** Has a ready queue wait for the result of `findQueueBlock`, or for a key that all its tasks have. */
   blockQueue(readyQueue: ReadyQueue, block: Allowance): void {
     this.blocked.addQueue(readyQueue, block);
     this.#noteSetback(readyQueue.peek() as PendingTask, block);
@@ -127,17 +136,21 @@ export class Gates {
 
   /** Uses up room for a task that has been given a worker. */
   take(task: PendingTask): readonly Charge[] {
-    this.blocked.remove(task);
-    if (task.setbacks > 0) {
-      this.reservations.remove(task);
-      task.clearSetbacks();
-    }
+    this.endWait(task);
     let charges: readonly Charge[] = NONE;
     for (const gate of this.#all) {
       const own = gate.take?.(task) ?? NONE;
       if (own.length > 0) charges = [...charges, ...own];
     }
     return charges;
+  }
+
+  /** Drops the line and the reservation of a task that has been given a worker. */
+  endWait(task: PendingTask): void {
+    this.blocked.remove(task);
+    if (task.setbacks === 0) return;
+    this.reservations.remove(task);
+    task.clearSetbacks();
   }
 
   #noteSetback(task: PendingTask, { code, name, waitMs, isContended }: Allowance): void {

@@ -1,4 +1,12 @@
-import { type Assignment, findNewPin, type Guard, runsOnce, type TaskId, type TaskRequirements } from '@reeve/tasks';
+import {
+  type Assignment,
+  type Bundle,
+  findNewPin,
+  type Guard,
+  runsOnce,
+  type TaskId,
+  type TaskRequirements,
+} from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import { type Charge, toStartWithinMs } from '../gates/token-buckets.ts';
 import type { WorkerLoad } from './worker-load.ts';
@@ -62,4 +70,20 @@ function withCharges(decision: Decision, charges: readonly Charge[]): Decision {
   const { batch: _, ...single } = decision;
   const startWithinMs = toStartWithinMs(charges);
   return { ...single, assignment: { ...single.assignment, startWithinMs }, charges };
+}
+
+/**
+ * Puts a task into the bundle of the decision `first`. Only that one is charged, but every task has to arrive in time,
+ * reports to the circuit breakers, and counts towards the limit of the queue once it is the carrier.
+ */
+export function withBundle(decision: Decision, first: Decision, bundle: Bundle): Decision {
+  const { startWithinMs, isQueueLimited, guard } = first.assignment;
+  const limits = {
+    ...(startWithinMs !== undefined && { startWithinMs }),
+    ...(isQueueLimited && { isQueueLimited }),
+    ...(guard && { guard }),
+  };
+  const { batch: _, ...single } = decision;
+  const fitsBatch = Object.keys(limits).length === 0;
+  return { ...(fitsBatch ? decision : single), assignment: { ...decision.assignment, ...limits, bundle } };
 }

@@ -4,16 +4,19 @@ import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import { Contenders } from '../fairness/contenders.ts';
 import type { FairShares } from '../fairness/fair-shares.ts';
 import type { Account, Pool, Tenant } from '../fairness/pool.ts';
+import { countFull } from '../gates/bundle-gate.ts';
+import { type KeyBlock, NONE } from '../gates/gate.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { Turn } from '../gates/reservations.ts';
 import type { LimitedSteps } from '../steps/limited-steps.ts';
 import { PendingStep } from '../steps/pending-step.ts';
-import { type Decision, toDecision, withGuard, withQueueLimit } from './decision.ts';
+import { type Decision, toDecision, withBundle, withGuard, withQueueLimit } from './decision.ts';
 import type { LastStarts } from './last-starts.ts';
 import { LeastLoaded } from './least-loaded.ts';
 import { fitsPrefetch, type PrefetchLimits } from './prefetch.ts';
 import { QueueRivals } from './queue-rivals.ts';
 import { type ResourceLedger, ResourcePlan } from './resource-plan.ts';
+import { RunningBundle } from './running-bundle.ts';
 import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
 
@@ -37,6 +40,8 @@ export interface PlacementInput {
   readonly steps: LimitedSteps;
   /** Removes a task from its ready queue if it may be about to be cancelled. Returns whether it has done so. */
   readonly holdBack: (task: PendingTask) => boolean;
+  /** Has the tasks of a ready queue read again if the grouping of their handler has changed. Returns whether it has. */
+  readonly requestRegroup: (readyQueue: ReadyQueue) => boolean;
 }
 
 export interface Plan {
@@ -143,12 +148,13 @@ class Placement {
     if (!this.#passesQueueLimits(readyQueue, head)) return;
     if (head instanceof PendingStep) return this.#visitStep(readyQueue, head);
     if (this.#yielding !== undefined && head.priority < this.#yielding.priority) this.#endYielding();
+    if (this.#input.requestRegroup(readyQueue)) return this.#contenders.remove(readyQueue);
     const { gates } = this.#input;
     const { needs } = readyQueue.requirements;
     const load = needs ? this.#resources.pick(readyQueue, needs) : this.#pickLeastLoaded(readyQueue, head);
     // The keys of a task with resources are checked even without a worker, so that a blocked task reserves none.
     const block = load === undefined && needs === undefined ? undefined : gates.findKeyBlock(head);
-    if (block !== undefined) gates.park(readyQueue, block);
+    if (block !== undefined) this.#awaitKey(readyQueue, block);
     else if (load === undefined) this.#awaitWorker(readyQueue, head);
     else if (this.#exceedsShare(readyQueue, head, load)) this.#yield(readyQueue, head);
     else if (!this.#input.holdBack(head)) this.#start(readyQueue, load);
@@ -178,6 +184,16 @@ class Placement {
   #endYielding(): void {
     for (const { groups } of this.#yielding?.readyQueues ?? []) for (const group of groups) group.stopPrefetch();
     this.#yielding = undefined;
+  }
+
+  /** Tasks that can share a bundle have the same keys. They stay together, or a key would release them one by one. */
+  #awaitKey(readyQueue: ReadyQueue, block: KeyBlock): void {
+    const { gates } = this.#input;
+    const isShared =
+      (readyQueue.requirements.bundling?.size ?? 1) > 1 && readyQueue.peek()?.keys.includes(block.allowance.name);
+    if (!isShared) return gates.park(readyQueue, block);
+    gates.blockQueue(readyQueue, block.allowance);
+    this.#contenders.remove(readyQueue);
   }
 
   #visitStep(readyQueue: ReadyQueue, step: PendingStep): void {
@@ -233,6 +249,8 @@ class Placement {
    */
   #findPrefetch(requirements: TaskRequirements, { tenant }: PendingTask): TaskRequirements['prefetch'] {
     if (requirements.prefetch !== 'allowed') return requirements.prefetch;
+    // A bundle that waited at its worker could have filled further.
+    if (requirements.bundling !== undefined) return 'never';
     const isContested = this.#hasContest && this.#soleAccounts.get((tenant as Tenant).account.pool) === undefined;
     const { rates, breakers } = this.#input.gates;
     return isContested || rates.isLimited(requirements) || breakers.isGuarded(requirements) ? 'never' : 'allowed';
@@ -268,6 +286,7 @@ class Placement {
     const { gates, shares, lastStarts } = this.#input;
     const { needs } = readyQueue.requirements;
     const task = readyQueue.take() as PendingTask;
+    const passengers = this.#takePassengers(readyQueue, load);
     if (needs) this.#resources.take(task, load, needs);
     const turn = gates.reservations.toTurn(task);
     if (turn !== undefined) lastStarts.add(turn, load, needs);
@@ -277,7 +296,38 @@ class Placement {
     load.reserve();
     shares.serve(task);
     const isQueueLimited = gates.concurrency.isQueueLimited(readyQueue.requirements);
-    const decision = withGuard(toDecision(task, load, gates.take(task)), gates.breakers.guard([task]));
-    this.#decisions.push(isQueueLimited ? withQueueLimit(decision) : decision);
+    const decision = withGuard(toDecision(task, load, gates.take(task)), gates.breakers.guard([task, ...passengers]));
+    const first = isQueueLimited ? withQueueLimit(decision) : decision;
+    if (passengers.length === 0) this.#decisions.push(first);
+    else this.#startBundle(task, first, passengers);
+  }
+
+  /** Takes the tasks that join the one just taken. During a deployment, a worker may have another version of the handler. */
+  #takePassengers(readyQueue: ReadyQueue, { record }: WorkerLoad): readonly PendingTask[] {
+    const { bundling, handler = '', hasJournal } = readyQueue.requirements;
+    const offered = bundling && record.declared?.[handler]?.batch;
+    if (bundling === undefined || offered === undefined || offered.by !== bundling.policy.by || hasJournal) return NONE;
+    const countMax = Math.min(countFull(bundling), offered.size) - 1;
+    const passengers: PendingTask[] = [];
+    for (let next = readyQueue.peek(); next !== undefined && passengers.length < countMax; next = readyQueue.peek())
+      if (!this.#input.holdBack(next)) passengers.push(readyQueue.take() as PendingTask);
+    return passengers;
+  }
+
+  /** The carrier has passed the gates for all of them. */
+  #startBundle(carrier: PendingTask, first: Decision, passengers: readonly PendingTask[]): void {
+    const load = carrier.reservedFor as WorkerLoad;
+    const bundle = { id: `${carrier.taskId}-${Math.floor(this.#now)}`, size: passengers.length + 1 };
+    carrier.bundle = new RunningBundle(carrier.taskId, load);
+    this.#decisions.push(withBundle(first, first, bundle));
+    for (const task of passengers) {
+      task.bundle = carrier.bundle;
+      task.bundle.add(task.taskId);
+      task.reservedFor = load;
+      load.reserve();
+      this.#input.gates.endWait(task);
+      if (task.requirements?.needs) this.#input.resources.add(task);
+      this.#decisions.push(withBundle(toDecision(task, load, NONE), first, bundle));
+    }
   }
 }

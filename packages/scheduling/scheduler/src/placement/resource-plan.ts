@@ -34,7 +34,9 @@ export class ResourceLedger {
       else if (task.reservedFor === load) tasks.push(task);
     }
     if (tasks.some((task) => task?.requirements === undefined)) return undefined;
-    return tasks.map((task) => task?.requirements?.needs).filter((needs) => needs !== undefined);
+    return tasks
+      .map((task) => (task?.isPassenger ? undefined : task?.requirements?.needs))
+      .filter((needs) => needs !== undefined);
   }
 
   /** Call when a task has been planned for a worker. */

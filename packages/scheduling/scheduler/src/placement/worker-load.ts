@@ -33,6 +33,8 @@ export class WorkerLoad {
   record: WorkerRecord;
   /** Tasks whose assignment write is in flight, and which are not yet in `worker.tasks`. */
   reserved = 0;
+  /** Those of its assigned and reserved tasks that share the slot of another. Maintained by `RunningBundle`. */
+  passengers = 0;
   /** The sequence number of its last assignment. Ties go to the worker that has waited longest. */
   lastGiven = 0;
   /** Number of attempts finished since this primary first saw it. */
@@ -60,9 +62,9 @@ export class WorkerLoad {
     return this.#refreshedFor === this.#tracker.plan;
   }
 
-  /** Number of assigned and reserved tasks. */
+  /** Number of assigned and reserved tasks, in which a bundle counts once. */
   get tasks(): number {
-    return this.worker.tasks.size + this.reserved;
+    return this.worker.tasks.size + this.reserved - this.passengers;
   }
 
   /** The load that placement compares. */

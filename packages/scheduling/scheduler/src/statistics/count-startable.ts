@@ -1,11 +1,12 @@
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
+import { countFull } from '../gates/bundle-gate.ts';
 import type { Allowance } from '../gates/gate.ts';
 import type { Gates } from '../gates/gates.ts';
 
 /** The number of tasks with keys that are inspected per ready queue. */
 const SAMPLE_MAX = 2_000;
 
-/** Counts the ready tasks that would start now if there were enough slots. */
+/** Counts the ready tasks that would start now if there were enough slots. A bundle counts once. */
 export function countStartable(gates: Gates, readyQueues: Iterable<ReadyQueue>): number {
   const rooms = new Rooms();
   let total = 0;
@@ -13,7 +14,9 @@ export function countStartable(gates: Gates, readyQueues: Iterable<ReadyQueue>):
     const head = readyQueue.peek();
     if (head === undefined) continue;
     const shared = gates.ofQueue(head);
-    const most = Math.min(readyQueue.ready, ...shared.map((allowance) => Math.floor(rooms.left(allowance))));
+    const { bundling } = readyQueue.requirements;
+    const starts = Math.ceil(readyQueue.ready / (bundling === undefined ? 1 : countFull(bundling)));
+    const most = Math.min(starts, ...shared.map((allowance) => Math.floor(rooms.left(allowance))));
     if (most <= 0) continue;
     const mayHaveKeys = readyQueue.requirements.prefetch !== 'allowed';
     const count = mayHaveKeys ? Math.min(most, countPassingKeys(gates, readyQueue, rooms)) : most;

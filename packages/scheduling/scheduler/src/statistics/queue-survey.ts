@@ -95,7 +95,9 @@ export function surveyQueues({
     const { readySince } = readyQueue;
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
     const workerReason = hasUnreadWorkers && !readyQueue.isServed ? undefined : findWorkerReason(readyQueue, workers);
-    const reason = workerReason ?? gates.findQueueBlock(head)?.code ?? 'next_in_line';
+    // The tasks of a batch handler share their keys, and are not parked.
+    const limit = gates.findQueueBlock(head) ?? (requirements.bundling && gates.findKeyBlock(head)?.allowance);
+    const reason = workerReason ?? limit?.code ?? 'next_in_line';
     if (reason !== 'next_in_line') block(survey, reason, ready);
     else if (lacksResources(readyQueue)) block(survey, 'resources_busy', ready);
   }

@@ -1,6 +1,7 @@
 import type { AttemptOptions } from '@reeve/tasks';
 import { findPathProblem } from '@reeve/tasks/sensitive';
 import { BLANKS_ADVICE, hasStrayBlank, RETRIES_MAX } from '@reeve/tasks/task';
+import { findBatching } from '../handlers/batch-mark.ts';
 import { isDurable } from '../handlers/durable-mark.ts';
 import type { Handler } from '../handlers/handler.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -81,6 +82,12 @@ const HANDLER_OPTIONS = {
 
 const DURABLE_OPTIONS = { ...HANDLER_OPTIONS, of: 'durableHandler()', known: [...HANDLER_OPTIONS.known, 'pinned'] };
 
+const BATCH_OPTIONS = {
+  ...HANDLER_OPTIONS,
+  of: 'batchHandler()',
+  known: [...HANDLER_OPTIONS.known, 'size', 'wait', 'by'],
+};
+
 /**
  * Validates a handler's options when a worker loads it. `handler()` does not, so that `reeve/handlers` loads without the
  * option table.
@@ -94,7 +101,10 @@ export function checkHandler(handler: Handler, name: string): void {
   }
   // The other fields of a class instance are its own state.
   if (!(Symbol.for('reeve.handler.instance') in handler))
-    requireKnownOptions(handler, isDurable(handler) ? DURABLE_OPTIONS : HANDLER_OPTIONS);
+    requireKnownOptions(
+      handler,
+      isDurable(handler) ? DURABLE_OPTIONS : findBatching(handler) ? BATCH_OPTIONS : HANDLER_OPTIONS,
+    );
   if (handler.defaults !== undefined) checkDefaults(handler.defaults, name);
   const problem = findPathProblem(listSensitive(handler));
   if (problem !== undefined) {

@@ -3,6 +3,7 @@ import type { Retried } from '../lifecycle/retried.ts';
 import { describeShare, type HeldShare } from '../limits/fairness.ts';
 import { isSerialKey } from '../limits/limit-key.ts';
 import { RELEASE_LABEL } from '../names/release-name.ts';
+import { toBundling } from '../placement/bundles.ts';
 import { describeUnservedPin } from '../placement/pins.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from '../placement/task-requirements.ts';
 import { hasLabels, readLabel } from '../placement/worker-demands.ts';
@@ -97,6 +98,7 @@ export interface WaitingReason {
     | 'key_rate_limited'
     | 'key_held'
     | 'breaker_open'
+    | 'batch_filling'
     | 'next_in_line';
   readonly message: string;
 }
@@ -270,6 +272,8 @@ function toCurrentRequirements({ spec, retry }: WaitingTask): TaskRequirements {
 
 /** A fast rate limit leaves no record, so it counts as the cause only if nothing else explains a free slot. */
 function describeRateOrCapacity(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
+  const filling = describeFilling(task, workers, now);
+  if (filling !== undefined) return filling;
   const { throttle, limit = 0 } = task;
   const capacity = describeCapacity(task, workers);
   if (throttle === undefined) return capacity;
@@ -277,6 +281,18 @@ function describeRateOrCapacity(task: WaitingTask, workers: readonly BusyWorker[
   const isUnexplained = capacity.code === 'next_in_line' || (capacity.code === 'queue_limited' && running < limit);
   const isKnown = throttle.breaker !== undefined || (throttle.nextAt !== undefined && throttle.nextAt > now);
   return isKnown || isUnexplained ? describeThrottle(throttle, now) : capacity;
+}
+
+/** Only the primary knows whether a batch is full, so a rate limit or hold that is known to block it comes first. */
+function describeFilling(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason | undefined {
+  const { spec, retry, throttle } = task;
+  if (spec.work.kind !== 'handler' || (throttle?.nextAt ?? 0) > now) return undefined;
+  const { handler } = spec.work;
+  const policy = workers.map(({ record }) => record.declared?.[handler]?.batch).find((batch) => batch !== undefined);
+  if (policy === undefined || toBundling(spec, policy).size === 1) return undefined;
+  if (Math.max(spec.submittedAt, spec.notBefore, retry?.notBefore ?? 0) + policy.waitMs <= now) return undefined;
+  const message = `waiting up to ${formatWait(policy.waitMs)} for a batch of ${policy.size} tasks of handler ${handler}`;
+  return { code: 'batch_filling', message };
 }
 
 function notDue(notBefore: number, retry: RetryRecord | undefined, now: number): WaitingReason {

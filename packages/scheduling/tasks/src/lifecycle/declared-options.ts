@@ -8,7 +8,7 @@ import { type DeclaredOptions, PLAIN_FIELDS } from '../records/declared-fields.t
 import { SPEC_DEFAULTS, type TaskSpec } from '../records/task.ts';
 
 /** The fields that a handler's defaults change in a spec. */
-export type DefaultsChange = Omit<DeclaredOptions, 'keepOrder' | 'delayMs'> & {
+export type DefaultsChange = Omit<DeclaredOptions, 'keepOrder' | 'delayMs' | 'batch'> & {
   readonly keepOrder?: true | undefined;
   readonly notBefore?: number;
 };

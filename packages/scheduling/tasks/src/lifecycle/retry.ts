@@ -8,6 +8,7 @@ import { decodeCanceller } from '../records/canceller.ts';
 import type {
   Assignment,
   BlobReference,
+  Bundle,
   Cancellation,
   LoggedOutput,
   LogSegment,
@@ -126,6 +127,10 @@ export type AttemptResult = (
       readonly holdKey?: string | undefined;
       /** With `resume`: what the task waits for. */
       readonly wake?: WakeConditions | undefined;
+      /** With `later`: the half of its bundle with which the task runs again. */
+      readonly half?: Bundle | undefined;
+      /** Its batch handler has answered, and failed only this task. */
+      readonly isItemError?: true | undefined;
     }
 ) & {
   /** Set by the executor, in epoch milliseconds. Missing if the attempt never started. */
@@ -312,7 +317,11 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const fields = { notBefore, lastError: error, history: historyWith(ended, error, now), ...spares };
   const completion =
     retry === 'later' || isSpared
-      ? buildRequeue(ended, 'deferral', { ...fields, deferrals: deferrals + 1 })
+      ? buildRequeue(ended, 'deferral', {
+          ...fields,
+          deferrals: deferrals + 1,
+          ...(result.half && { half: result.half }),
+        })
       : shouldRetry(ended, result, policy)
         ? buildRequeue(ended, 'failure', fields)
         : buildFinal(ended, 'failed', { error, now });

@@ -13,8 +13,12 @@ export const SPARES_MAX = 20;
 const COUNTED_CODES: ReadonlySet<string> = new Set(['handler_failed', 'timed_out', 'command_failed']);
 
 /** Whether a failure counts towards a circuit breaker. */
-export function isCountedFailure(failure: { readonly retry: string; readonly error: { code: string } }): boolean {
-  return failure.retry === 'policy' && COUNTED_CODES.has(failure.error.code);
+export function isCountedFailure(failure: {
+  readonly retry: string;
+  readonly error: { code: string };
+  readonly isItemError?: true | undefined;
+}): boolean {
+  return failure.retry === 'policy' && !failure.isItemError && COUNTED_CODES.has(failure.error.code);
 }
 
 /** Whether a counted failure of this attempt would use no retry, because nothing shows that the task is to blame. */

@@ -2,6 +2,7 @@ import { classifyWork } from '../lifecycle/workflow-handler.ts';
 import { RELEASE_LABEL } from '../names/release-name.ts';
 import { findPayloadBlob } from '../records/blobs.ts';
 import { FALLBACK_HANDLER, RECORD_BYTES_MAX, type TaskSpec, type WorkerRecord } from '../records/task.ts';
+import type { Bundling } from './bundles.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
 
 /** What a worker must offer to run a task: the queue, the handler or permission to run commands, labels and memory. */
@@ -20,6 +21,8 @@ export interface TaskRequirements extends WorkerDemands {
    * start deadline, may not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
    */
   readonly prefetch: 'allowed' | 'never' | 'no_slot';
+  /** Added by the primary for a task of a batch handler. */
+  readonly bundling?: Bundling;
 }
 
 export function toRequirements(spec: TaskSpec): TaskRequirements {

@@ -22,6 +22,19 @@ export interface LoggedOutput {
   readonly hashes?: readonly string[];
 }
 
+/** The tasks that one call of a batch handler gets. Unlike a batch of assignments, it decides how they run. */
+export interface Bundle {
+  readonly id: string;
+  /** The number of its tasks. */
+  readonly size: number;
+}
+
+/** Maximum number of tasks in a bundle. */
+export const BUNDLE_SIZE_MAX = 1_000;
+
+/** The longest that a batch handler may have a task wait for others. */
+export const BATCH_WAIT_MS_MAX = 3_600_000;
+
 /** The record of earlier attempts, stored in the znode `retries/<bucket>/<taskId>` until the task finishes. */
 export interface RetryRecord {
   /** Number of attempts started so far. */
@@ -51,6 +64,8 @@ export interface RetryRecord {
   readonly beginsRun?: true;
   /** With `suspended`: the start of the attempt that the next one continues. */
   readonly startedAt?: number;
+  /** Its batch handler has rejected its last bundle, so the task runs again with this half of it. */
+  readonly half?: Bundle;
   readonly lastError?: TaskError;
   /** The tail of the last attempt's handler output, at most `LOG_BYTES_MAX`. */
   readonly log?: string;
@@ -95,6 +110,7 @@ export interface Assignment {
   readonly left?: 'nothing';
   /** The batch that first assigned the task. The same attempt continues. */
   readonly batch?: string;
+  readonly bundle?: Bundle;
 }
 
 /** The implicit assignment of every task in a batch. */
@@ -106,6 +122,8 @@ export const FIRST_ATTEMPT: Assignment = { attempt: 1, workersLost: 0, repeat: '
  */
 export interface BatchRecord {
   readonly taskIds: readonly TaskId[];
+  /** The bundle to which all of them belong. */
+  readonly bundle?: Bundle;
 }
 
 /** The state saved for a task's next attempt, stored in the znode `checkpoints/<bucket>/<taskId>` until it finishes. */
@@ -161,3 +179,8 @@ export const PROGRESS_NOTE_BYTES_MAX = 120;
 
 /** Maximum number of tasks per worker that show progress. The most recent reports are kept. */
 export const PROGRESS_TASKS_MAX = 500;
+
+/** Returns the implicit assignment of the tasks in a batch. */
+export function toBatchAssignment({ bundle }: Pick<BatchRecord, 'bundle'>): Assignment {
+  return bundle === undefined ? FIRST_ATTEMPT : { ...FIRST_ATTEMPT, bundle };
+}

@@ -506,6 +506,7 @@ function plainAssignment(raw: Raw): Assignment | undefined {
   const { attempt, workersLost, workersStopped, repeat, cancel, started, batch } = raw;
   const isRare = workersStopped !== undefined || cancel !== undefined || started !== undefined || batch !== undefined;
   if (isRare || raw.startWithinMs !== undefined || raw.isQueueLimited !== undefined || raw.guard !== undefined) return;
+  if (raw.bundle !== undefined) return;
   if (!isCount(attempt) || attempt === 0 || !isCount(workersLost) || !isRepeat(repeat)) return;
   if (raw.left !== undefined)
     return raw.left === 'nothing' ? { attempt, workersLost, repeat, left: raw.left } : undefined;
@@ -521,6 +522,7 @@ function plainAssignment(raw: Raw): Assignment | undefined {
       | 'guard'
       | 'left'
       | 'batch'
+      | 'bundle'
     >
   >;
 }

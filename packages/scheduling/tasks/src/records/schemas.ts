@@ -285,6 +285,8 @@ const wakeConditions = z.object({
   retriesStep: z.literal(true).exactOptional(),
 });
 
+const bundle = z.object({ id: z.string(), size: z.int().min(1) });
+
 const retry = z.object({
   attempts: count,
   workersLost: count,
@@ -299,6 +301,7 @@ const retry = z.object({
   awaitsKeySince: count.exactOptional(),
   awaitedKeyId: z.string().exactOptional(),
   beginsRun: z.literal(true).exactOptional(),
+  half: bundle.exactOptional(),
   startedAt: z.number().exactOptional(),
   lastError: error.exactOptional(),
   log: z.string().exactOptional(),
@@ -321,9 +324,10 @@ const assignment = z.object({
   isQueueLimited: z.literal(true).exactOptional(),
   left: z.literal('nothing').exactOptional(),
   batch: z.string().exactOptional(),
+  bundle: bundle.exactOptional(),
 });
 
-const batch = z.object({ taskIds: z.array(z.string().refine(isTaskId)) });
+const batch = z.object({ taskIds: z.array(z.string().refine(isTaskId)), bundle: bundle.exactOptional() });
 
 const declaredOptions = spec
   .pick({
@@ -343,6 +347,7 @@ const declaredOptions = spec
     priority: spec.shape.priority.exactOptional(),
     keepOrder: z.literal(false).exactOptional(),
     delayMs: count.exactOptional(),
+    batch: z.object({ size: z.int().min(1), waitMs: count, by: z.string().exactOptional() }).exactOptional(),
   });
 
 const worker = z.object({

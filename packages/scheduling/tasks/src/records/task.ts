@@ -17,6 +17,7 @@ export { BLANKS_ADVICE, hasStrayBlank } from '../names/blanks.ts';
 export * from './attempt-records.ts';
 export * from './blob-reference.ts';
 export * from './cluster-records.ts';
+export type { BatchPolicy } from './declared-fields.ts';
 export * from './journal-records.ts';
 export type { TaskId } from './task-id.ts';
 export * from './task-spec.ts';

@@ -1,0 +1,156 @@
+import { silent } from '@reeve/base';
+import { APPLICATION_VALUES, decodeValue } from '@reeve/base/values';
+import {
+  type AttemptRequests,
+  type AttemptResult,
+  type AttemptSpec,
+  BundleAttempts,
+  HandlerCatalog,
+  InProcessExecutor,
+  WorkerHooks,
+} from '@reeve/execution/pool';
+import {
+  type AsStored,
+  defineWorker,
+  type Handler,
+  newTaskId,
+  ReeveError,
+  type TaskError,
+  type TaskId,
+  type WorkerDefinition,
+} from '@reeve/sdk';
+import { encodePayload, findBatching, requireKnownOptions, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { VALUE_BYTES_MAX } from '@reeve/tasks';
+
+const GRACE_MS = 2_000;
+
+/** Options of `runBatch()`. */
+export interface RunBatchOptions {
+  /** The value of the tag `by`. Required if the handler has `by`. */
+  readonly key?: string | undefined;
+  /** Applies the middleware and `onError` of this worker definition. */
+  readonly worker?: WorkerDefinition | undefined;
+}
+
+/** What one attempt has made of a payload. `deferred` follows a `RetryAfter`. */
+export type ItemRun<Result = unknown> =
+  | { readonly outcome: 'succeeded'; readonly result: AsStored<Result> }
+  | { readonly outcome: 'failed' | 'deferred'; readonly error: TaskError };
+
+/** The result of `runBatch()`. */
+export interface BatchRun<Result = unknown> {
+  /** In the order of the payloads. */
+  readonly items: readonly ItemRun<Result>[];
+  /** The number of tasks in each batch, including the halves of those that were split. */
+  readonly batches: readonly number[];
+  /** The output of `context.log` and `context.logger`. */
+  readonly log: string;
+}
+
+/**
+ * Runs a batch handler as a worker would, in this process. It fills batches with the payloads in order, and splits those
+ * that throw `DoNotRetry`. Nothing is retried.
+ *
+ * @example
+ * const { items } = await runBatch(embed, ['hello', ''], { key: 'acme' });
+ * expect(items).toMatchObject([{ outcome: 'succeeded' }, { outcome: 'failed' }]);
+ */
+export async function runBatch<Input, Payload, Result>(
+  handler: Handler<Input, Payload, Result>,
+  payloads: readonly Input[],
+  options: RunBatchOptions = {},
+): Promise<BatchRun<Result>> {
+  requireKnownOptions(options, { of: 'runBatch()', known: ['key', 'worker'] });
+  const { size, by } = findBatching(Object(handler))?.policy ?? {};
+  if (size === undefined || !Array.isArray(payloads))
+    throw invalid('runBatch() takes the result of batchHandler(), and an array of payloads.');
+  if ((by === undefined) !== (options.key === undefined))
+    throw invalid('Pass the option "key" exactly if the batch handler has "by".');
+  const specs = payloads.map((payload) =>
+    toSpec(handler as Handler, payload, by === undefined ? {} : { [by]: `${options.key}` }),
+  );
+  const calls = new TestCalls(handler as Handler, options.worker);
+  for (let at = 0; at < specs.length; at += size) await calls.run(specs.slice(at, at + size));
+  const items = specs.map((spec) => toItemRun(calls.results.get(spec) as AttemptResult) as ItemRun<Result>);
+  return { items, batches: calls.batches, log: calls.log };
+}
+
+/** Calls a batch handler on a worker's executor, one bundle at a time. */
+class TestCalls {
+  readonly results = new Map<AttemptSpec, AttemptResult>();
+  readonly batches: number[] = [];
+  log = '';
+  readonly #executor: InProcessExecutor;
+  readonly #hooks = new WorkerHooks(({ hook, reason }) =>
+    process.emitWarning(`${hook} failed: ${reason}`, 'ReeveWarning'),
+  );
+  #onEnd: (end: AttemptResult) => void = () => {};
+
+  constructor(handler: Handler, worker: WorkerDefinition | undefined) {
+    const definition = defineWorker({ ...worker, handlers: { [toName(handler)]: handler } });
+    const ignore = () => {};
+    const output: AttemptRequests['output'] = (_, pieces) => {
+      for (const { text } of pieces) this.log += text;
+    };
+    const limits = { graceMs: GRACE_MS, resultBytesMax: VALUE_BYTES_MAX };
+    this.#executor = new InProcessExecutor(
+      { ...limits, handlers: this.#hooks.attach(definition), logger: silent, detectsStalls: false },
+      {
+        // The context of a batch handler makes no other requests.
+        requests: { output, progress: ignore } as Partial<AttemptRequests> as AttemptRequests,
+        handlers: new HandlerCatalog(),
+        finished: (_, end) => this.#onEnd(end),
+        waitChanged: (spec, state) => state === 'resuming' && this.#executor.resume(spec),
+        slotsChanged: ignore,
+        handlersLoaded: ignore,
+      },
+    );
+  }
+
+  async run(specs: readonly AttemptSpec[]): Promise<void> {
+    const bundles = new BundleAttempts();
+    const joined = bundles.join(specs);
+    const { promise, resolve } = Promise.withResolvers<AttemptResult>();
+    this.#onEnd = resolve;
+    this.batches.push(specs.length);
+    this.#executor.tryStart(joined, 1);
+    const ends = bundles.split(joined, await promise);
+    await this.#hooks.settled();
+    for (const [id, half] of Map.groupBy(ends, ([, end]) => (end.kind === 'failed' ? end.half?.id : undefined))) {
+      if (id === undefined) for (const [spec, end] of half) this.results.set(spec, end);
+      else await this.run(half.map(([spec]) => spec));
+    }
+  }
+}
+
+function toName({ name }: Handler): string {
+  return name ?? 'handler';
+}
+
+function toSpec(handler: Handler, payload: unknown, tags: AttemptSpec['tags']): AttemptSpec {
+  const { timeoutMs = 0, retries = 0 } = toAttemptOptions(handler.defaults ?? {});
+  const stored: unknown = JSON.parse(JSON.stringify(encodePayload(APPLICATION_VALUES, { payload }) ?? null));
+  return {
+    taskId: newTaskId() as TaskId,
+    workerId: 'test',
+    queue: handler.defaults?.queue ?? 'default',
+    attempt: 1,
+    fence: 1,
+    timeoutMs,
+    work: { kind: 'handler', handler: toName(handler), payload: stored },
+    repeat: 'repeatable',
+    retriesLeft: retries,
+    tags,
+    redriven: 0,
+    queuedMs: 0,
+  };
+}
+
+function toItemRun(end: AttemptResult): ItemRun {
+  if (end.kind === 'succeeded') return { outcome: 'succeeded', result: decodeValue(end.result, 'result') };
+  return { outcome: end.retry === 'later' ? 'deferred' : 'failed', error: end.error };
+}
+
+function invalid(message: string): ReeveError {
+  return new ReeveError({ code: 'invalid_argument' }, message);
+}

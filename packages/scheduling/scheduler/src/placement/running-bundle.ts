@@ -1,0 +1,31 @@
+import type { TaskId } from '@reeve/tasks';
+import type { WorkerLoad } from './worker-load.ts';
+
+/**
+ * The reserved or assigned tasks of one bundle. Only its carrier counts towards slots, limits, resources and shares. The
+ * others are passengers, one of which takes over if the carrier leaves first. Nothing of this is stored, so a new primary
+ * counts every task of an inherited bundle, which can only delay other tasks.
+ */
+export class RunningBundle {
+  carrier: TaskId;
+  readonly #passengers = new Set<TaskId>();
+  readonly #load: WorkerLoad;
+
+  constructor(carrier: TaskId, load: WorkerLoad) {
+    this.carrier = carrier;
+    this.#load = load;
+  }
+
+  add(passenger: TaskId): void {
+    this.#passengers.add(passenger);
+    this.#load.passengers += 1;
+  }
+
+  /** Returns the new carrier, if there is one. It is the last passenger, because tasks usually finish in order. */
+  remove(taskId: TaskId): TaskId | undefined {
+    const next = taskId === this.carrier ? [...this.#passengers].at(-1) : undefined;
+    if (this.#passengers.delete(next ?? taskId)) this.#load.passengers -= 1;
+    this.carrier = next ?? this.carrier;
+    return next;
+  }
+}

@@ -1,0 +1,63 @@
+/* Which tasks of a batch handler may share a call. The tasks of one call are a bundle (ADR 113). */
+import { isSerialKey } from '../limits/limit-key.ts';
+import { findPayloadBlob } from '../records/blobs.ts';
+import type { BatchPolicy } from '../records/declared-fields.ts';
+import { type Bundle, type TaskSpec, VALUE_BYTES_MAX } from '../records/task.ts';
+
+/** What the tasks of a bundle have in common, besides their other requirements. */
+export interface Bundling {
+  /** The policy from which the other fields follow. */
+  readonly policy: BatchPolicy;
+  /** Equal for tasks that may share a call. */
+  readonly group: string;
+  /** The most tasks in a bundle. */
+  readonly size: number;
+  /** Their half of a bundle that was split. */
+  readonly half?: Bundle | undefined;
+}
+
+type Limiting = Partial<Pick<TaskSpec, 'repeat' | 'keys' | 'cost'>>;
+
+/** Names the option that gives a task a call of its own, because its promise holds for single tasks only. */
+export function findUnbatchableOption({ repeat, keys, cost }: Limiting): string | undefined {
+  if (repeat === 'once') return '"once"';
+  if (keys?.some(isSerialKey)) return 'a serial key';
+  return cost === undefined ? undefined : '"cost"';
+}
+
+/** Returns the value of the tag `by`, if the task has it. */
+export function findBatchKey(
+  { tags }: { readonly tags?: TaskSpec['tags'] | undefined },
+  by?: string,
+): string | undefined {
+  return by !== undefined && tags !== undefined && Object.hasOwn(tags, by) ? tags[by] : undefined;
+}
+
+/**
+ * A call has one timeout and one log, and counts once towards keys and a tenant's share, so its tasks agree on all of
+ * these. Large payloads make smaller bundles, which keeps a call within the size of one value.
+ *
+ * @param bytes the size of the stored spec, if it is large
+ */
+export function toBundling(spec: TaskSpec, policy: BatchPolicy, bytes = 0): Bundling {
+  const key = findBatchKey(spec, policy.by);
+  if (findUnbatchableOption(spec) !== undefined || (policy.by !== undefined && key === undefined))
+    return { policy, group: '', size: 1 };
+  const { keys, fairnessKey, encryptionKeyId, timeoutMs, work } = spec;
+  const hasNoTimeout = spec.explicit?.includes('timeoutMs') === true;
+  const roundedBytes = 2 ** Math.ceil(Math.log2(Math.max(1, bytes, findPayloadBlob(work)?.bytes ?? 0)));
+  return {
+    policy,
+    group: JSON.stringify([key, keys?.toSorted(), fairnessKey, encryptionKeyId, timeoutMs, hasNoTimeout]),
+    size: Math.max(1, Math.min(policy.size, Math.floor(VALUE_BYTES_MAX / roundedBytes))),
+  };
+}
+
+export function isSamePolicy(a: BatchPolicy | undefined, b: BatchPolicy | undefined): boolean {
+  return a?.size === b?.size && a?.waitMs === b?.waitMs && a?.by === b?.by;
+}
+
+/** Whether `toBundling` depends on more than the keys, tenant and size of a task, which a primary keeps of every spec. */
+export function needsSpecToBundle({ tags, encryptionKeyId, timeoutMs, explicit, work }: TaskSpec): boolean {
+  return timeoutMs > 0 || (tags ?? encryptionKeyId ?? explicit ?? findPayloadBlob(work)) !== undefined;
+}

@@ -1,0 +1,76 @@
+import { sleep } from '@reeve/base/timers';
+import { type BatchContext, batchHandler, DoNotRetry } from '@reeve/sdk/handlers';
+import { actionsOn } from '../action.ts';
+import type { Moment } from '../history.ts';
+import type { Recorder } from '../recorder.ts';
+import type { SimProcess } from '../runtime/process.ts';
+import { SimulationError } from '../simulation-error.ts';
+import type { Client } from './client.ts';
+
+export const BULK = {
+  handler: 'bulk',
+  size: 20,
+  waitMs: 150,
+  family: 'pooled',
+  rate: { limit: 10, periodMs: 1_000, burst: 2 },
+} as const;
+
+/** One call at a time for each key of the family, and a rate limit for the handler's other family. */
+export const BULK_SETTINGS = {
+  [`limits/${BULK.family}/atOnce`]: 1,
+  ...Object.fromEntries(Object.entries(BULK.rate).map(([field, value]) => [`rates/keys/paced/${field}`, value])),
+};
+
+export interface BulkPayload {
+  readonly ms: number;
+  /** `poison` makes its call throw `DoNotRetry`. `bad` gets an error of its own, and `flaky` one in its first attempt. */
+  readonly kind: 'good' | 'poison' | 'bad' | 'flaky';
+}
+
+/** One call of the batch handler. */
+export interface BulkCall {
+  readonly process: SimProcess;
+  readonly items: readonly { readonly taskId: string; readonly fence: number }[];
+  readonly start: Moment;
+  end?: Moment;
+}
+
+/** The result of a task names the task and the fence of its attempt. */
+export function createBulkHandler(recorder: Recorder, process: SimProcess) {
+  const run = async (payloads: BulkPayload[], { items, signal }: BatchContext) => {
+    const call: BulkCall = { process, items, start: recorder.now() };
+    recorder.bulkCalls.push(call);
+    try {
+      await sleep(Math.max(...payloads.map(({ ms }) => ms)), { signal });
+    } finally {
+      call.end = recorder.now();
+    }
+    if (payloads.some(({ kind }) => kind === 'poison')) throw new DoNotRetry('poison');
+    return items.map(({ taskId, fence, attempt }, at) => {
+      const kind = payloads[at]?.kind;
+      const fails = kind === 'bad' || (kind === 'flaky' && attempt === 1);
+      return fails ? new SimulationError('handler_failed', taskId) : `${taskId} ${fence}`;
+    });
+  };
+  return batchHandler({ size: BULK.size, wait: BULK.waitMs, by: 'tenant', run });
+}
+
+/** Two tenants submit tasks for the batch handler, some of which fail. One task may be cancelled. */
+export const bundlesStory = actionsOn<Client, Promise<unknown>>()(
+  { count: [3, 40, 70], ms: [0, 20, 200, 1_300], limit: [0, 1, 2], oddEvery: [0, 11], cancelMs: [0, 3, 30, 180] },
+  async (client, { count, ms, limit, oddEvery, cancelMs }) => {
+    const odd = ['flaky', 'bad', 'poison'] as const;
+    const keys = [[], [`${BULK.family}:all`], ['paced:all']][limit] as string[];
+    const submit = (_: unknown, at: number) => {
+      const kind = (oddEvery > 0 && at % oddEvery === 1 && odd[(at - 1) / oddEvery]) || 'good';
+      const options = { tags: { tenant: `t${at % 2}` }, keys, retries: kind === 'flaky' ? 1 : 0, backoffMs: 1 };
+      return client.submitNamed(
+        BULK.handler,
+        { ms: limit === 1 ? Math.min(ms, 200) : ms, kind } satisfies BulkPayload,
+        options,
+      );
+    };
+    const [first] = await Promise.all(Array.from({ length: count }, submit));
+    if (cancelMs > 0 && first !== undefined) await sleep(cancelMs).then(() => client.call('cancel', first));
+  },
+);

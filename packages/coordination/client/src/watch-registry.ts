@@ -1,4 +1,4 @@
-import { type AddWatchMode, parentPath, type WatchEventType, WatchedAncestors, type WatcherType } from '@reeve/wire';
+import { type AddWatchMode, PathMap, parentPath, WatchedAncestors, type WatcherType } from '@reeve/wire';
 import type { WatchedEvent, WatchListener } from './coordination.ts';
 import type { WatchHandle } from './watch-handle.ts';
 
@@ -49,12 +49,12 @@ export interface ArmedPaths {
  * recursive if any listener needs that, and serves all other watches on the path from its events.
  */
 export class WatchRegistry {
-  readonly #oneShots: Record<OneShotKind, Map<string, Set<WatchListener>>> = {
-    data: new Map(),
-    children: new Map(),
-    absent: new Map(),
+  readonly #oneShots: Record<OneShotKind, PathMap<Set<WatchListener>>> = {
+    data: new PathMap(),
+    children: new PathMap(),
+    absent: new PathMap(),
   };
-  readonly #persistent = new Map<string, Persistent>();
+  readonly #persistent = new PathMap<Persistent>();
   readonly #recursive = new WatchedAncestors();
   /** Reads in flight that set a one-shot watch, by path. */
   readonly #arming = new Map<string, Set<ArmingRead>>();
@@ -222,7 +222,12 @@ export class WatchRegistry {
   match(event: WatchedEvent): readonly Notification[] {
     const notifications: Notification[] = [];
     const { type, path } = event;
-    for (const kind of FIRED_BY[type]) this.#fire(kind, event, notifications);
+    const { data, absent, children } = this.#oneShots;
+    if (type === 'created' || type === 'deleted' || type === 'data_changed') {
+      fire(data, event, notifications);
+      fire(absent, event, notifications);
+    }
+    if (type === 'deleted' || type === 'children_changed') fire(children, event, notifications);
     const entry = this.#persistent.get(path);
     if (entry !== undefined) notifyAtPath(entry, event, notifications);
     if (!this.#recursive.isEmpty && type !== 'children_changed') this.#notifyAncestors(event, notifications);
@@ -255,7 +260,7 @@ export class WatchRegistry {
   /** Drops all watches when the session ends. */
   end(): void {
     for (const kind of Object.values(this.#oneShots)) kind.clear();
-    const entries = [...this.#persistent.values()];
+    const entries = Array.from(this.#persistent, ([, entry]) => entry);
     this.#persistent.clear();
     this.#recursive.clear();
     for (const entry of entries) for (const handle of entry.handles.keys()) handle.end();
@@ -278,15 +283,6 @@ export class WatchRegistry {
     return Object.values(this.#oneShots).some((paths) => paths.has(path));
   }
 
-  #fire(kind: OneShotKind, event: WatchedEvent, notifications: Notification[]): void {
-    const watched = this.#oneShots[kind];
-    // A lookup hashes the path even if the map is empty.
-    const listeners = watched.size === 0 ? undefined : watched.get(event.path);
-    if (listeners === undefined) return;
-    watched.delete(event.path);
-    for (const listener of listeners) notifications.push({ listener, event });
-  }
-
   #notifyAncestors(event: WatchedEvent, notifications: Notification[]): void {
     for (let path = this.#recursive.above(event.path); path !== undefined; path = this.#recursive.above(path)) {
       const entry = this.#persistent.get(path);
@@ -303,26 +299,20 @@ export class WatchRegistry {
   /** Recursive watches do not report `children_changed`, so this synthesizes it from the child's event. */
   #notifyChildrenChanged(entry: Persistent, child: WatchedEvent, notifications: Notification[]): void {
     const event: WatchedEvent = { type: 'children_changed', path: parentPath(child.path), zxid: child.zxid };
-    this.#fire('children', event, notifications);
+    fire(this.#oneShots.children, event, notifications);
     for (const [handle, mode] of entry.handles) {
       if (mode === 'persistent') notifications.push({ listener: handle.deliver, event });
     }
   }
 }
 
-const DATA_KINDS: readonly OneShotKind[] = ['data', 'absent'];
-
-/** The kinds of one-shot watch that each event type triggers. */
-const FIRED_BY: Readonly<Record<WatchEventType, readonly OneShotKind[]>> = {
-  none: [],
-  created: DATA_KINDS,
-  deleted: [...DATA_KINDS, 'children'],
-  data_changed: DATA_KINDS,
-  children_changed: ['children'],
-  data_watch_removed: [],
-  child_watch_removed: [],
-  persistent_watch_removed: [],
-};
+/** Consumes the one-shot watches of one kind on the event's path. */
+function fire(watched: PathMap<Set<WatchListener>>, event: WatchedEvent, notifications: Notification[]): void {
+  const listeners = watched.get(event.path);
+  if (listeners === undefined) return;
+  watched.delete(event.path);
+  for (const listener of listeners) notifications.push({ listener, event });
+}
 
 function notifyAtPath(entry: Persistent, event: WatchedEvent, notifications: Notification[]): void {
   for (const [handle, mode] of entry.handles) {

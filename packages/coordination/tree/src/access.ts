@@ -21,12 +21,11 @@ export interface AccessRules {
 const ENTRIES_MAX = 1000;
 /** Maximum size of the expansion of `auth` in one ACL. The log repeats it for every znode created with that ACL. */
 const AUTH_EXPANSION_BYTES_MAX = 16 * 1024;
-/** Size of the permission cache. */
-const CACHED_ACLS_MAX = 4096;
+/** Size of one client's permission cache. */
+const CACHED_ACLS_MAX = 64;
 
-/** Caches the permissions that recently checked ACLs grant to `cachedIdentities`. */
-const permissionCache = new Map<AccessList, number>();
-let cachedIdentities: readonly Identity[] | undefined;
+/** Caches the permissions that recently checked ACLs grant to each client. */
+const permissionCaches = new WeakMap<readonly Identity[], Map<AccessList, number>>();
 /** The requested ACLs that were found valid. One with `auth` is not among them, because its meaning depends on the client. */
 const validated = new Map<readonly Acl[], { readonly rules: AccessRules; readonly list: AccessList }>();
 
@@ -41,15 +40,17 @@ export function permits(acl: AccessList, perms: number, identities: readonly Ide
 
 /** Returns the permissions that an ACL grants. Cached, because a multi may check one ACL ten thousand times. */
 function granted(acl: AccessList, identities: readonly Identity[]): number {
-  if (cachedIdentities !== identities || permissionCache.size >= CACHED_ACLS_MAX) {
-    permissionCache.clear();
-    cachedIdentities = identities;
-  }
-  const known = permissionCache.get(acl);
+  const cache = permissionCaches.getOrInsertComputed(identities, newPermissionCache);
+  const known = cache.get(acl);
   if (known !== undefined) return known;
   const perms = isUnrestricted(identities) ? PERMISSIONS.all : acl.grants.of(identities);
-  permissionCache.set(acl, perms);
+  if (cache.size >= CACHED_ACLS_MAX) cache.clear();
+  cache.set(acl, perms);
   return perms;
+}
+
+function newPermissionCache(): Map<AccessList, number> {
+  return new Map();
 }
 
 /** Whether no ACL binds a client with these identities. */

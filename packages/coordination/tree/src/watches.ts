@@ -1,4 +1,4 @@
-import { WatchedAncestors } from '@reeve/wire';
+import { PathMap, WatchedAncestors } from '@reeve/wire';
 import type { ChangeType } from './apply.ts';
 
 /** The id of the watching connection. Watches end with their connection. */
@@ -55,7 +55,7 @@ const SWEPT_PER_NEW_WATCH = 2;
 
 /** All watches on one member, indexed by path and by connection. */
 export class Watches {
-  readonly #byPath = new Map<string, Watchers>();
+  readonly #byPath = new PathMap<Watchers>();
   readonly #byWatcher = new Map<WatcherId, Set<string>>();
   #closedWatchers: ClosedWatcher[] = [];
   /** Number of (connection, path) pairs, and how many of those belong to closed connections. */
@@ -156,11 +156,21 @@ export class Watches {
   fire(type: ChangeType, path: string, sink: WatchSink): void {
     if (this.#byPath.size === 0) return;
     const { here, above } = TRIGGERS[type];
-    if (this.#recursive.isEmpty || above === 0) return this.#fireAt(path, here, (watcher) => sink(watcher, type, path));
+    const first = above === 0 ? undefined : this.#recursive.above(path);
+    const isWatched = this.#byPath.get(path) !== undefined;
+    if (first === undefined) {
+      if (isWatched) this.#fireAt(path, here, (watcher) => sink(watcher, type, path));
+      return;
+    }
+    // Most changes concern only the watchers of one ancestor, who need no check for duplicates.
+    if (!isWatched && this.#recursive.above(first) === undefined) {
+      return this.#fireAt(first, above, (watcher) => sink(watcher, type, path));
+    }
     const notified = new Set<WatcherId>();
-    this.#fireAt(path, here, (watcher) => notified.add(watcher));
-    for (let at = this.#recursive.above(path); at !== undefined; at = this.#recursive.above(at)) {
-      this.#collectRecursive(at, above, notified);
+    const collect = (watcher: WatcherId) => notified.add(watcher);
+    this.#fireAt(path, here, collect);
+    for (let at: string | undefined = first; at !== undefined; at = this.#recursive.above(at)) {
+      this.#fireAt(at, above, collect);
     }
     for (const watcher of notified) sink(watcher, type, path);
   }
@@ -181,14 +191,6 @@ export class Watches {
     if ((armed & mask) === 0) return;
     if ((armed & mask & ONCE) !== 0) this.#disarm(watcher, path, mask & ONCE);
     notify(watcher);
-  }
-
-  #collectRecursive(path: string, mask: number, notified: Set<WatcherId>): void {
-    const watchers = this.#byPath.get(path);
-    if (watchers === undefined) return;
-    if (typeof watchers !== 'number') {
-      for (const [watcher, armed] of watchers) if ((armed & mask) !== 0) notified.add(watcher);
-    } else if (((watchers % PACKING) & mask) !== 0) notified.add(unpackWatcher(watchers));
   }
 
   #arm(watcher: WatcherId, path: string, bits: number): void {

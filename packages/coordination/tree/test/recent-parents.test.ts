@@ -12,3 +12,14 @@ test('get() finds a directory by the path of any child, until the directory is d
   parents.forget('/a/tasks/3f', 7);
   expect(parents.get('/a/tasks/3f/x', 11)).toBe(0);
 });
+
+test.each([`/${'a'.repeat(126)}`, `/${'a'.repeat(127)}`, `/${'a'.repeat(300)}`, '/\u0161aaaaaa'])(
+  'get() confuses no long or non-ASCII directory with another (%#)',
+  (directory) => {
+    const parents = new RecentParents();
+    parents.note(`${directory}/x`, directory.length, 7);
+    const isCached = directory.length === 127;
+    expect(parents.get(`${directory}/y`, directory.length)).toBe(isCached ? 7 : 0);
+    expect(parents.get('/aaaaaaa/y', 8)).toBe(0);
+  },
+);

@@ -19,6 +19,7 @@ export type { MultiPart, MultiReadPart, MultiResult } from './multi.ts';
 export * from './ops.ts';
 export * from './owner-login.ts';
 export * from './path.ts';
+export { PathMap } from './path-map.ts';
 export * from './reader.ts';
 export * from './records.ts';
 export * from './recurring-acl.ts';

@@ -1,8 +1,9 @@
 import type { ZnodeId } from './znode-store.ts';
 
 const SLOTS = 4096;
-/** Longer paths are not cached, because a slot retains its path until it is overwritten. */
-const CHARACTERS_MAX = 128;
+/** A slot holds the length of a path and its characters. Longer paths are not cached. */
+const SLOT_BYTES = 128;
+const ASCII_MAX = 127;
 const HASHED_CHARACTERS_MAX = 6;
 /** Odd and greater than the distance from `0` to `f`, so that directories with hexadecimal names do not share slots. */
 const FACTOR = 59;
@@ -12,23 +13,27 @@ const FACTOR = 59;
  * directories, so consecutive requests rarely have the same parent. A lookup copies no string.
  */
 export class RecentParents {
-  readonly #paths: string[] = new Array<string>(SLOTS).fill('');
+  /** Bytes instead of strings, each of which would be several cache misses away. */
+  readonly #paths = new Uint8Array(SLOTS * SLOT_BYTES);
   readonly #ids = new Int32Array(SLOTS);
 
   /** Returns the cached id of the first `end` characters of `path`, or 0 on a miss. */
   get(path: string, end: number): ZnodeId {
     const slot = slotIndex(path, end);
-    const known = this.#paths[slot] as string;
-    if (known.length !== end) return 0;
-    for (let at = end - 1; at >= 0; at -= 1) if (known.charCodeAt(at) !== path.charCodeAt(at)) return 0;
+    const paths = this.#paths;
+    const start = slot * SLOT_BYTES + 1;
+    if (paths[start - 1] !== end) return 0;
+    for (let at = end - 1; at >= 0; at -= 1) if (paths[start + at] !== path.charCodeAt(at)) return 0;
     return this.#ids[slot] as ZnodeId;
   }
 
   /** Caches the id of the first `end` characters of `path`. */
   note(path: string, end: number, id: ZnodeId): void {
-    if (path.length > CHARACTERS_MAX) return;
+    if (end >= SLOT_BYTES) return;
+    for (let at = 0; at < end; at += 1) if (path.charCodeAt(at) > ASCII_MAX) return;
     const slot = slotIndex(path, end);
-    this.#paths[slot] = path.slice(0, end);
+    this.#paths[slot * SLOT_BYTES] = end;
+    for (let at = 0; at < end; at += 1) this.#paths[slot * SLOT_BYTES + 1 + at] = path.charCodeAt(at);
     this.#ids[slot] = id;
   }
 

@@ -12,7 +12,7 @@ const PERCENT_MAX = 300;
 const PERCENT_STEP = 20;
 
 /**
- * By default V8 lets a heap grow to four times its live size, which for a master is mostly its ready tasks. This lets a small
+ * By default V8 lets a heap grow to four times its live size, which is mostly a master's ready tasks or history's pending runs. This lets a small
  * heap do so, and a large one grow by a fifth.
  */
 export function limitHeapGrowth(): void {

@@ -69,7 +69,7 @@ export class ArchiveCursor {
   /** Call after a commit. A run also stands for its earlier runs, which a crashed archiver may not have counted. */
   count(runs: readonly ReadRun[]): void {
     for (const { taskId, run, created } of runs)
-      this.#ahead.set(`${taskId} ${created.zxid}`, { ...created, runs: 1 + Math.max(0, run) });
+      this.#ahead.set(`${taskId} ${created.zxid}`, { zxid: created.zxid, at: created.at, runs: 1 + Math.max(0, run) });
     if (this.#ahead.size <= AHEAD_MAX) return;
     // Only a long listing gets this far ahead, and the cursor passes all of it at once.
     const merged = this.#sumUpTo(Number.POSITIVE_INFINITY);

@@ -9,8 +9,11 @@ import { erasesNamespace } from './eraser.ts';
 import { BATCHES_PER_TURN, NamespaceArchiver } from './namespace-archiver.ts';
 import type { ArchiverContext } from './namespace-context.ts';
 
-/** The pause between small batches, in which more runs gather for one commit. */
-const LINGER_MS = 50;
+/**
+ * The pause between small batches, in which more runs gather for one commit. A commit costs as much as a hundred runs, so
+ * the pause grows with the time that the last round took, up to the interval of the cursor.
+ */
+const LINGER = { msMin: 50, msMax: 250, factor: 10 } as const;
 const IDLE_MS = 1_000;
 const PRUNE_INTERVAL_MS = 5_000;
 const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.3 };
@@ -73,13 +76,15 @@ export class Archiver {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
       this.#woken = new AbortController();
+      const startedMs = performance.now();
       await this.#updateMembers();
       let hasMore = false;
       for (const [name, member] of this.#members) {
         if (!signal.aborted && (await this.#serve(name, member)) === 'more') hasMore = true;
       }
       if (hasMore) continue;
-      await sleep(LINGER_MS, { signal }).catch(() => undefined);
+      const lingerMs = Math.max(LINGER.msMin, LINGER.factor * (performance.now() - startedMs));
+      await sleep(Math.min(LINGER.msMax, lingerMs), { signal }).catch(() => undefined);
       await sleep(IDLE_MS, { signal: this.#woken.signal }).catch(() => undefined);
     }
     await Promise.all([...this.#members.values()].map(({ archiver }) => archiver.stop()));

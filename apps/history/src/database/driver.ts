@@ -42,9 +42,7 @@ export function toTimeCondition(starts: readonly number[]): Clause {
   return { text, values: [...starts, Math.min(...starts), Math.max(...starts)] };
 }
 
-const UNSTORABLE = /[\0\p{Surrogate}]/gu;
-
 /** Replaces the characters that a text column cannot hold: NUL and unpaired surrogates. */
 export function toStorable(text: string): string {
-  return text.replace(UNSTORABLE, '\uFFFD');
+  return text.toWellFormed().replaceAll('\0', '\uFFFD');
 }

@@ -292,6 +292,7 @@ export async function insertRuns(sql: Sql, namespace: string, runs: readonly New
   const stored = await readKeys(sql, namespace, runs);
   const added = runs.flatMap((run) => {
     const earlier = stored.get(run.taskId) ?? [];
+    if (earlier.length === 0 && run.run >= 0) return run;
     if (earlier.some(({ finished_at }) => finished_at === toTime(run.status.finishedAt))) return [];
     return [{ ...run, run: earlier.reduce((next, key) => Math.max(next, key.run + 1), Math.max(0, run.run)) }];
   });

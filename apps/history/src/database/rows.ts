@@ -39,14 +39,12 @@ function toColumn(text: string | undefined): string | null {
 /** Returns the row of `reeve_runs`. JSON escapes the characters that a text column cannot hold. */
 export function toRunRow(namespace: string, { taskId, run, spec, status, steps, stepTries, logs = [] }: NewRun) {
   const { work } = spec;
-  const texts = {
-    search_text: toStorable(payloadSearchText(spec)),
-    spec: JSON.stringify(spec),
-    status: JSON.stringify(status),
-    steps: steps === undefined ? null : JSON.stringify(steps),
-    step_tries: stepTries === undefined ? null : JSON.stringify(stepTries),
-  };
-  const stored = [...Object.values(texts), ...logs.map(({ text }) => text)];
+  const searchText = toStorable(payloadSearchText(spec));
+  const [specText, statusText] = [JSON.stringify(spec), JSON.stringify(status)];
+  const stepsText = steps === undefined ? null : JSON.stringify(steps);
+  const triesText = stepTries === undefined ? null : JSON.stringify(stepTries);
+  const stored = [searchText, specText, statusText, stepsText, triesText];
+  for (const { text } of logs) stored.push(text);
   const overhead = RUN_BYTES + TAG_BYTES * Object.keys(spec.tags ?? {}).length;
   return {
     namespace,
@@ -70,9 +68,13 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     submitted_at: toTime(spec.submittedAt),
     started_at: status.startedAt === undefined ? null : toTime(status.startedAt),
     finished_at: toTime(status.finishedAt),
-    bytes: stored.reduce((sum: number, text) => sum + Buffer.byteLength(text ?? ''), overhead),
+    bytes: stored.reduce((sum: number, text) => sum + (text === null ? 0 : Buffer.byteLength(text)), overhead),
     blob_bytes: (findPayloadBlob(work)?.bytes ?? 0) + (status.resultBlob?.bytes ?? 0),
-    ...texts,
+    search_text: searchText,
+    spec: specText,
+    status: statusText,
+    steps: stepsText,
+    step_tries: triesText,
   };
 }
 
@@ -91,9 +93,9 @@ export function toTagRows(namespace: string, { taskId, run, spec }: NewRun): rea
   }));
 }
 
-export function toExpiryRows(namespace: string, { taskId, run, ...records }: NewRun): readonly object[] {
-  const expiresAt = findExpiry(records);
-  return expiresAt === undefined ? [] : [{ namespace, task_id: taskId, run, expires_at: expiresAt }];
+export function toExpiryRows(namespace: string, run: NewRun): readonly object[] {
+  const expiresAt = findExpiry(run);
+  return expiresAt === undefined ? [] : [{ namespace, task_id: run.taskId, run: run.run, expires_at: expiresAt }];
 }
 
 /** Returns when a run's own `retain` ends. */

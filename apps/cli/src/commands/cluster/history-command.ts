@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import { MEBIBYTE } from '@reeve/base/units';
 import { followTlsFiles } from '@reeve/client/tls';
 import type { DatabaseOptions } from '@reeve/history';
@@ -16,6 +15,7 @@ import { port, wholeNumber } from '../../input/numbers.ts';
 import { optionValue } from '../../input/option-value.ts';
 import { clientTls, readPem } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
+import { limitHeapGrowth } from '../../processes/limit-heap-growth.ts';
 import { instructions, toHealth } from '../../processes/parent.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
@@ -52,8 +52,6 @@ const PROCESSES_VARIABLE = 'REEVE_HISTORY_PROCESSES';
 const PROCESSES_MAX = 100;
 const SIZE_MAX = 1024 ** 3;
 const STOP_MS_MAX = 10_000;
-/** By default V8 lets the heap grow to four times its live size. */
-const HEAP_GROWTH = '--heap-growing-percent=30';
 
 const AUDIT_RETAIN_MS_MIN = 86_400_000;
 
@@ -196,7 +194,7 @@ async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode
     throw usageError('--blobs disk applies only to SQLite', 'Remove it: PostgreSQL keeps the large values.');
   const logger = await createLogger({ name: 'history', level: logLevel });
   // A changed flag invalidates the code caches of the Node.js modules that are loaded after it.
-  setFlagsFromString(HEAP_GROWTH);
+  limitHeapGrowth();
   const options = {
     connect,
     root: place.root,

@@ -231,6 +231,7 @@ export class Cluster {
     this.#nextPlace += 1;
     const process = new SimProcess({ world: this.world, name, place: this.#nextPlace, clockSkewMs });
     linkFaults(process).bytesPerMs = this.#setup.linkKBps;
+    linkFaults(process).splitsFrames = this.#setup.splitFrames === 1;
     return process;
   }
 

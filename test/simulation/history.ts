@@ -122,6 +122,8 @@ export interface Payload {
   /** For a parent: how many children it submits, and their serial key. */
   readonly children?: number;
   readonly serialKey?: string;
+  /** The parent awaits each child before it submits the next. */
+  readonly isChain?: boolean;
   /** The submission order among the tasks of one serial key. */
   readonly order?: number;
   /** The index of a child, or the name of a workflow step. */

@@ -39,6 +39,8 @@ const ALL_STORIES = {
   'large-backlog': 0,
   'queue-burst': 0,
   probe: 0,
+  lone: 0,
+  chain: 0,
   graph: 0,
   'workflow-waits': 0,
   approvals: 0,
@@ -282,6 +284,28 @@ const STORY_PROFILES = {
       { everyMs: 1e9, isPrompt: true, weights: { outage: 1 } },
       { everyMs: 600, weights: LINKS, on: /^(w|primary)/ },
       { everyMs: 1_200, weights: { ...EXITS, 'kill-after': 1 }, on: /^(w|primary)/ },
+    ],
+  },
+  /** Submits assign their own tasks, while settings change, bursts fill the workers, and workers and primaries fail. */
+  grants: {
+    durationMs: 3_500,
+    setup: { slots: 10, splitFrames: 1 },
+    streams: [
+      { everyMs: 400, untilMs: 300, isPrompt: true, weights: { lone: 1 } },
+      {
+        everyMs: 400,
+        fromMs: 1_200,
+        weights: { chain: 4, plain: 1, limited: 1, burst: 0.3 },
+        choices: { delayMs: [0] },
+      },
+      {
+        everyMs: 1_500,
+        fromMs: 1_400,
+        weights: { 'pause-tasks': 1, 'set-limit': 1 },
+        choices: { what: [0], ms: [100, 300], ofKey: [0], limit: [2, 0] },
+      },
+      { everyMs: 600, fromMs: 1_300, weights: { slow: 3, pause: 1 }, on: /^primary/ },
+      { everyMs: 400, fromMs: 1_300, weights: { ...LINKS, ...EXITS } },
     ],
   },
 } as const satisfies Record<string, Profile>;

@@ -64,6 +64,35 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['breaker-poison'],
     profile: 'breaker',
   },
+  'grant-ignores-settings': {
+    bug: 'a submit assigns its task after a pause that the primary has yet to see',
+    patches: [remove("{ op: 'check', path: configRevisionPath(layout.root), version: grant.configVersion },")],
+    rules: ['grant-gated'],
+    profile: 'grants',
+  },
+  'grant-outlives-revocation': {
+    bug: 'a submit uses a grant that the primary has just revoked',
+    patches: [remove("{ op: 'check', path: layout.slotGrant, version },")],
+    rules: ['grant-forged'],
+    profile: 'grants',
+  },
+  'granted-task-seen-waiting': {
+    bug: 'the primary assigns a task between the events of its creation and of its granted assignment',
+    patches: [
+      {
+        find: 'if (task.page !== undefined) parts.push(',
+        replace: 'parts.push(...parts.splice(checks.length, 1)); if (task.page !== undefined) parts.push(',
+      },
+    ],
+    rules: ['one-assignment'],
+    profile: 'grants',
+  },
+  'granted-child-of-cancelled': {
+    bug: 'a cancelled parent keeps starting children while the primary lags',
+    patches: [{ find: "this.#state = 'ruled_out';", replace: '' }],
+    rules: ['grant-cancelled'],
+    profile: 'grants',
+  },
   'retry-never-refused': {
     bug: 'a retry discards a refund that is in place, and ships',
     patches: [{ find: 'const own = blocking.length === 0 ?', replace: 'const own = true ?' }],

@@ -9,6 +9,7 @@ import { checkHistory } from './checkers/check-history.ts';
 import { checkCodeChanges } from './checkers/code-changes.ts';
 import { checkCounts } from './checkers/counts.ts';
 import { checkFairness } from './checkers/fairness.ts';
+import { checkGrants } from './checkers/grants.ts';
 import { checkConversations, checkLoops } from './checkers/loops.ts';
 import { checkNotices } from './checkers/notices.ts';
 import { checkPins } from './checkers/pins.ts';
@@ -105,6 +106,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
     const evidence = { tasks: ledger.tasks, commits: history.commits, hasFaults: faults.length > 0 };
     for (const violation of checkBreaker(outage, evidence)) recorder.report(violation);
   }
+  for (const violation of checkGrants(history.commits)) recorder.report(violation);
   for (const violation of checkTurns(ledger)) recorder.report(violation);
   for (const violation of checkCounts(ledger, history.commits)) recorder.report(violation);
   for (const violation of checkPins(recorder.pins, ledger.tasks, history)) recorder.report(violation);

@@ -28,6 +28,8 @@ export const DEFAULT_SETUP = {
   delayIndex: 0,
   /** The bandwidth of each connection of a master, worker or client, in kilobytes per second and direction. 0: unlimited. */
   linkKBps: 0,
+  /** 1: each frame from a coordinator arrives by itself, so that a process can act between the events of one transaction. */
+  splitFrames: 0,
   /** 1: reading the outline of a task downloads its payload, as on ZooKeeper. */
   wholeReads: 0,
   /** How many identities have a role. Each adds an entry to the ACL of every znode, and so to the size of transactions. */

@@ -177,6 +177,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   settings_outdated:
     'Change settings less often, or several in one call. Otherwise check the load of the coordinators.',
   signals_not_forwarded: 'If `reason` is `no_auth`, run `reeve access apply`. If the coordinator is full, make room.',
+  slots_not_granted: 'Tasks still run. If the coordinator is full, make room. The next primary tries again.',
   signal_audit_stalled: 'Run `reeve access apply` with an up-to-date CLI.',
   snapshot_damaged: 'Check the disk. The previous snapshot and its logs are used.',
   snapshot_failed: CHECK_DISK,

@@ -8,7 +8,7 @@ const DELAY_TOLERANCE_MS = 100;
 
 /** The run that was open when the attempt with this fence was assigned. */
 export function findRun({ runs }: Task, fence: number): Run | undefined {
-  return runs.find(({ start, end }) => start.zxid < fence && (end === undefined || fence < end.zxid));
+  return runs.find(({ start, end }) => start.zxid <= fence && (end === undefined || fence < end.zxid));
 }
 
 /** Checks the handler calls of one task, in order of their start, against its runs. */

@@ -2,6 +2,7 @@ import type { TaskStatus } from '@reeve/sdk';
 import type { Cancellation, DeletionRequest, RetryRecord } from '@reeve/tasks';
 import type { Change, Commit, Violation } from '../history.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
+import { isGranted } from './grants.ts';
 import { Journals } from './journals.ts';
 import { checkResources } from './resources.ts';
 import { Sessions } from './sessions.ts';
@@ -53,7 +54,8 @@ export class Ledger {
   apply(commit: Commit): void {
     const violations = [...this.sessions.checkFence(commit), ...this.journals.apply(commit, this.tasks, this.sessions)];
     this.sessions.apply(commit);
-    for (const change of commit.changes) {
+    // A submit creates a granted assignment before its task.
+    for (const change of commit.changes.toSorted((a, b) => Number(isGranted(a)) - Number(isGranted(b)))) {
       const [, , folder = '', group = '', name] = change.path.split('/');
       if (change.op === 'check' || name === undefined) continue;
       const write = { ...change, commit, folder, group, name };

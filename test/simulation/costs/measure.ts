@@ -24,8 +24,8 @@ export async function measure(scenario: Scenario, trace?: (line: string) => void
   const { count, hasParent } = scenario;
   const cluster = new MeteredCluster();
   await cluster.start();
-  // The first tasks pay for watches and caches that all later ones share.
-  await cluster.run(scenario, Math.min(count, 10));
+  // The first tasks pay for watches, caches and the slot grant that all later ones share.
+  for (let round = 0; round < 2; round += 1) await cluster.run(scenario, Math.min(count, 20));
   const parent = hasParent ? await cluster.run(scenario, count) : undefined;
   cluster.meter.trace = trace;
   const total = await cluster.run(scenario, hasParent ? 2 * count : count);

@@ -11,12 +11,17 @@ const WATCH_EVENT_XID = -1;
 /** On a link of limited bandwidth, replies arrive in pieces of this size. */
 const SEGMENT_BYTES = 16 * 1024;
 
+/** Between two frames that are delivered separately, a process has time for its immediates. */
+const FRAME_GAP_MS = 0.05;
+
 /** The faults that are armed on the connections of one process. */
 export interface LinkFaults {
   /** Extra latency in each direction. */
   latencyMs: number;
   /** The bandwidth in each direction; unlimited if 0 or absent. Data waits in socket buffers of unlimited size. */
   bytesPerMs?: number;
+  /** Whether each incoming frame is delivered by itself. */
+  splitsFrames?: boolean;
   /** How many connections the process has opened. */
   connections?: number;
   /** Drops all replies from the next transaction on, and closes the connection `closeAfterMs` later. */
@@ -134,18 +139,24 @@ export class SimSocket extends EventEmitter {
   }
 
   #receive(event: 'data' | 'close', bytes?: Buffer): void {
-    for (const piece of bytes !== undefined && this.#faults.bytesPerMs ? toSegments(bytes) : [bytes])
+    for (const piece of bytes === undefined ? [bytes] : this.#split(bytes))
       this.#delay('in', () => this.#process.enter(() => this.#isDestroyed || this.emit(event, piece)), piece?.length);
+  }
+
+  #split(bytes: Buffer): Buffer[] {
+    if (this.#faults.bytesPerMs) return toSegments(bytes);
+    return this.#faults.splitsFrames ? splitAt(bytes, frameOffsets(bytes)) : [bytes];
   }
 
   #delay(direction: 'in' | 'out', deliver: () => void, bytes = 0): void {
     const { timeline } = this.#process.world;
     const { bytesPerMs } = this.#faults;
     this.#freeMs[direction] = Math.max(this.#freeMs[direction], timeline.nowMs) + (bytesPerMs ? bytes / bytesPerMs : 0);
-    const latencyMs = this.#faults.latencyMs + (this.#freeMs[direction] - timeline.nowMs);
+    const gapMs = this.#faults.splitsFrames && direction === 'in' ? FRAME_GAP_MS : 0;
+    const latencyMs = this.#faults.latencyMs + gapMs + (this.#freeMs[direction] - timeline.nowMs);
     if (latencyMs === 0 && this.#dueMs[direction] < timeline.nowMs) return deliver();
     // The small step keeps the order where floating-point sums would tie or swap.
-    this.#dueMs[direction] = Math.max(this.#dueMs[direction] + 0.001, timeline.nowMs + latencyMs);
+    this.#dueMs[direction] = Math.max(this.#dueMs[direction] + (gapMs || 0.001), timeline.nowMs + latencyMs);
     timeline.after(this.#dueMs[direction] - timeline.nowMs, deliver);
   }
 }

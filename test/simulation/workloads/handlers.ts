@@ -99,12 +99,16 @@ export class Handlers {
   }
 }
 
-async function runChildren({ children = 0, ms, serialKey }: Payload, { submit, fence }: RunContext): Promise<void> {
+async function runChildren(
+  { children = 0, ms, serialKey, isChain }: Payload,
+  { submit, fence }: RunContext,
+): Promise<void> {
   const handles = [];
   for (let part = 0; part < children; part += 1) {
     const child = { ms, part, parentFence: fence };
     if (serialKey === undefined) handles.push(await submit('work', child));
     else handles.push(await submit('work', { ...child, order: part }, { keys: [serialKey] }));
+    if (isChain) await handles.at(-1)?.finished();
   }
   await Promise.all(handles.map((handle) => handle.finished()));
 }

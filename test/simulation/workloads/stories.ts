@@ -9,6 +9,7 @@ import { bundlesStory } from './bundles.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
 import { farChangeStory, farDueStory } from './far-tasks.ts';
+import { chainStory, loneStory } from './grants.ts';
 import { graphStory } from './graph-story.ts';
 import { limitedStepsStory } from './limited-steps.ts';
 import { conversationStory, loopStory } from './loops.ts';
@@ -220,6 +221,8 @@ export const STORIES = {
     },
   ),
 
+  lone: loneStory,
+  chain: chainStory,
   graph: graphStory,
   approvals: approvalsStory,
   checkout: checkoutStory,

@@ -149,6 +149,7 @@ export class CountsController implements Controller {
       const records = { spec: specs.get(task), retry: retries.get(task), status: statuses.get(task) };
       if (!state.census.learn(round, task, records)) continue;
       state.expiringTasks.learn(task.view, records, keepUntil);
+      if (records.spec?.kind === 'found') state.outcomes.learnSpec(task.view, records.spec.value);
       if (records.status?.kind === 'found') state.outcomes.learnStatus(task.view, records.status.value, round.now);
     }
   }

@@ -44,6 +44,7 @@ import { DrainController } from '../controllers/drain-controller.ts';
 import { ExpiryController } from '../controllers/expiry-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { ForwardController } from '../controllers/forward-controller.ts';
+import { GrantController } from '../controllers/grant-controller.ts';
 import { HistoryFollower } from '../controllers/history-follower.ts';
 import { HoldController } from '../controllers/hold-controller.ts';
 import { IndexController } from '../controllers/index-controller.ts';
@@ -58,6 +59,7 @@ import { RestoreGuard } from '../restore/restore-guard.ts';
 import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { DefaultsWriter } from '../scheduling/defaults-writer.ts';
+import { EventPacer } from '../scheduling/event-pacer.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { Preloader } from '../scheduling/preloader.ts';
 import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
@@ -160,7 +162,9 @@ export class MasterSession {
     this.#layout = new Layout(settings.root);
     this.#cluster = new ClusterState(this.#layout, new DelayIndex(settings.loadAheadMs));
     const masters = `${this.#layout.masters}/`;
+    const pacer = EventPacer.of(client);
     const onEvent = (path: string, type: EventType, kind?: PathKind['kind']) => {
+      pacer.noteEvent();
       if (path === this.#layout.root) onRootChanged?.();
       if (kind === undefined && path.startsWith(masters)) this.#rebalancer.check();
       if (kind === 'status' || (kind === 'task' && type === 'deleted')) this.#reader.forget(path);
@@ -410,9 +414,8 @@ export class MasterSession {
     const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: batchStore, onCount: this.#onCount });
     const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
     const term: Scheduler = new Scheduler({
-      layout: this.#layout,
+      ...parts,
       state,
-      store,
       assigner,
       defaults: new DefaultsWriter({ ...parts, store, state, logger }),
       restore,
@@ -451,6 +454,12 @@ export class MasterSession {
       // The default namespace has no quota.
       ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController(parts)]),
       this.#history,
+      // Last, so that it sees what the others have changed in the same pass.
+      new GrantController({
+        ...parts,
+        limits: this.#limits,
+        hasRoles: () => this.#access.areInEffect(this.#settings.root),
+      }),
     ];
   }
 

@@ -1,6 +1,8 @@
 import type { Clock, Logger } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
+import type { Coordination } from '@reeve/client';
 import type {
+  GrantedTask,
   KeptRecords,
   PendingTask,
   PlanLimits,
@@ -33,6 +35,7 @@ import type { MasterSettings } from '../master-options.ts';
 import type { RestoreGuard } from '../restore/restore-guard.ts';
 import type { Assigner } from './assigner.ts';
 import type { DefaultsWriter } from './defaults-writer.ts';
+import { EventPacer } from './event-pacer.ts';
 import type { Limits, LimitsFollower } from './limits-follower.ts';
 import { RepairRunner, type UnreadableTask } from './repair-runner.ts';
 import type { SpecReader } from './spec-reader.ts';
@@ -81,6 +84,7 @@ export interface TermSurvey {
 }
 
 export interface SchedulerOptions {
+  readonly client: Coordination;
   readonly layout: Layout;
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
@@ -113,6 +117,7 @@ export class Scheduler {
   readonly #specs: SpecCache;
   readonly #reader: SpecReader;
   readonly #limitsFollower: LimitsFollower;
+  readonly #pacer: EventPacer;
   readonly #controllers: readonly Controller[];
   readonly #taskFollowers: readonly Controller[];
   /** The folders in which running tasks write their steps and streams. */
@@ -128,6 +133,7 @@ export class Scheduler {
   #assigns = 0;
   #reads = 0;
   #uncountedReads = 0;
+  #grantedReads = 0;
   #defaultsWrites = 0;
   #isLoadingKeys = false;
   #isLoadingWorkers = false;
@@ -150,6 +156,7 @@ export class Scheduler {
     this.#specs = specs;
     this.#reader = options.reader;
     this.#limitsFollower = options.limitsFollower;
+    this.#pacer = EventPacer.of(options.client);
     this.#controllers = controllers;
     this.#taskFollowers = controllers.filter(({ followsTasks }) => followsTasks);
     this.#outputFolders = [`${options.layout.steps}/`, `${options.layout.streams}/`];
@@ -270,10 +277,12 @@ export class Scheduler {
     // Before the tasks, whose payloads can take long to arrive.
     this.#loadWorkers();
     this.#loadUncounted();
+    this.#loadGranted();
     this.#assign();
     // That assignment may have begun a linger. Specs found in the cache can be assigned immediately.
     const heldUntil = this.#linger.findEnd(this.#clock.now());
     if (heldUntil === undefined && this.#read()) this.#assign();
+    if (!this.#state.steps.isEmpty) this.#pacer.noteUrgent();
     this.#writeDefaults();
     this.#loadKeys();
     this.#runRepairs();
@@ -295,6 +304,29 @@ export class Scheduler {
         this.#uncountedReads -= 1;
       });
     }
+  }
+
+  /** Reads the specs of tasks that their submits have assigned. */
+  #loadGranted(): void {
+    while (this.#grantedReads < READS_IN_FLIGHT) {
+      const tasks = this.#state.granted.takeUnread(TASKS_PER_READ);
+      if (tasks.length === 0) return;
+      this.#pacer.noteGranted(tasks.length);
+      const cached = this.#specs.getRecords(tasks.map(({ task }) => task));
+      if (cached === undefined) this.#readGranted(tasks).catch((error: unknown) => this.#fail(error));
+      else for (const [at, task] of tasks.entries()) this.#state.granted.learn(task, cached[at]?.spec);
+    }
+  }
+
+  async #readGranted(tasks: readonly GrantedTask[]): Promise<void> {
+    this.#grantedReads += 1;
+    const specs = await this.#store.readSpecs(tasks.map(({ view }) => view.taskId));
+    if (this.#isStopped) return;
+    for (const [at, task] of tasks.entries()) this.#state.granted.learn(task, specs[at]);
+    this.#grantedReads -= 1;
+    // A child waits until the spec of its parent is read.
+    if (this.#state.cancellations.isHoldingBack) this.wake();
+    else this.#wakeForProgress();
   }
 
   #writeDefaults(): void {
@@ -328,6 +360,8 @@ export class Scheduler {
       const now = this.#clock.now();
       const { decisions } = this.#state.plan(this.#limits, now);
       if (decisions.length === 0) return;
+      // The tasks of a stream linger anyway, unless they compete for slots.
+      if (!this.#linger.isStream || this.#state.statistics.counts.served > 0) this.#pacer.noteUrgent();
       this.#linger.assigned(now);
       if (this.#isStopped) return;
       this.#assigns += 1;

@@ -161,6 +161,14 @@ export class Client implements Coordination {
     return this.#validateAndRequest({ op: 'sync', body, trailer: [depth], path, finish: noop }, options);
   }
 
+  paceEvents(intervalMs: number, options: RequestOptions = {}): Promise<void> {
+    if (intervalMs !== (intervalMs | 0) || intervalMs < 0)
+      return rejectInvalid('paceEvents', '/', `intervalMs must be a non-negative integer; got ${intervalMs}`);
+    const body = { path: this.#chroot.toServer('/') };
+    // A negative depth leaves the rule of `muteEvents` alone.
+    return this.#validateAndRequest({ op: 'sync', body, trailer: [-1, intervalMs], path: '/', finish: noop }, options);
+  }
+
   getChildren(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
     return this.#read({ op: 'getChildren', path, finish: pickChildren }, options);
   }

@@ -169,6 +169,11 @@ export interface Coordination {
    * rules of its last 8 paths, and a depth of 0 removes one; set them again after a reconnect. It is only a hint: Apache ZooKeeper keeps sending the events.
    */
   muteEvents?(path: string, depth: number, options?: RequestOptions): Promise<void>;
+  /**
+   * Has the server send events, of all watches, at most once per `intervalMs` (up to 100), so that a busy watcher wakes less often.
+   * Their order stays, and no reply waits. 0 ends it, as does a reconnect. It is only a hint: Apache ZooKeeper ignores it.
+   */
+  paceEvents?(intervalMs: number, options?: RequestOptions): Promise<void>;
   getChildren(path: string, options?: WatchOptions): Promise<readonly string[]>;
   getAcl(path: string, options?: RequestOptions): Promise<{ readonly acl: readonly Acl[]; readonly stat: Stat }>;
   setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat>;

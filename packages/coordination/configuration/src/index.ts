@@ -22,4 +22,5 @@ export type { JsonObject, JsonValue } from './model/json.ts';
 export { checkKey } from './model/key.ts';
 export type { Entry, FollowerRecord, PastRecord, RolloutRecord } from './model/records.ts';
 export { reaches, type Stage } from './model/stage.ts';
+export { readRevisionVersion } from './store/config-store.ts';
 export type { JsonSchema } from './store/schemas.ts';

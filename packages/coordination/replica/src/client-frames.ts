@@ -7,6 +7,7 @@ import type { Connection, Question } from './connection.ts';
 import type { Connections } from './connections.ts';
 import type { ReplicaEvent } from './event.ts';
 import type { ReplicaOptions } from './options.ts';
+import type { Outbox } from './outbox.ts';
 import type { ReplyOrder } from './reply-order.ts';
 import { findOperation, isThrottled, type Operation } from './routes.ts';
 import type { Sessions } from './sessions.ts';
@@ -19,6 +20,7 @@ export interface ClientFramesOptions {
   readonly sessions: Sessions;
   readonly connections: Connections;
   readonly order: ReplyOrder;
+  readonly outbox: Outbox;
   readonly authenticator: Authenticator;
 }
 
@@ -149,6 +151,7 @@ export class ClientFrames {
         return this.service?.write(connection, asked, frame);
       case 'sync':
         acceptMute(connection, request as RequestOf<'sync'>);
+        acceptPace(connection, request as RequestOf<'sync'>, this.#parts.outbox);
         return this.service?.sync(connection, xid, request as RequestOf<'sync'>);
       case 'close':
         return this.service?.close(connection, xid);
@@ -183,10 +186,17 @@ function acceptWill(connection: Connection, { path, will }: RequestOf<'exists'>)
 const MUTE_RULES_MAX = 8;
 
 function acceptMute(connection: Connection, { path, mutedDepth: depth }: RequestOf<'sync'>): void {
-  if (depth === undefined) return;
+  if (depth === undefined || depth < 0) return;
   const prefix = path === '/' ? path : `${path}/`;
   const others = connection.muted.filter((rule) => rule.prefix !== prefix);
   connection.muted = depth > 0 ? [...others, { prefix, depth }].slice(-MUTE_RULES_MAX) : others;
+}
+
+/** The longest that a client can have its events held back. */
+const PACE_MS_MAX = 100;
+
+function acceptPace({ id }: Connection, { paceMs }: RequestOf<'sync'>, outbox: Outbox): void {
+  if (paceMs !== undefined) outbox.paces.set(id, Math.min(Math.max(0, paceMs), PACE_MS_MAX));
 }
 
 function tryDecode<T>(codec: Codec<T>, reader: Reader): T | undefined {

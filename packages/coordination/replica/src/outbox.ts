@@ -57,6 +57,8 @@ export class Outbox {
   /** The differences between the replicas that a comparison has found. */
   readonly differences: Difference[] = [];
   readonly zab = new MemberOutbox();
+  /** The connections that have asked for another interval between their events, in milliseconds. Only a hint. */
+  readonly paces = new Map<ConnectionId, number>();
   /** This turn's output buffer for each connection with bytes to send. */
   readonly replies = new Map<ConnectionId, Writer>();
   readonly closing: ConnectionId[] = [];
@@ -100,6 +102,7 @@ export class Outbox {
     this.zab.clear();
     for (const writer of this.replies.values()) this.#keep(writer);
     this.replies.clear();
+    if (this.paces.size > 0) this.paces.clear();
     this.stalled.length = 0;
     this.forcedBytes = 0;
     this.notificationBytes = 0;

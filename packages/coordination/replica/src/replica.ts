@@ -147,7 +147,7 @@ export class Replica {
     this.#syncs = syncs;
     const authenticator = new Authenticator({ replyWriter, connections, options, tree });
     this.#authenticator = authenticator;
-    this.#frames = new ClientFrames({ options, tree, sessions, connections, order, authenticator });
+    this.#frames = new ClientFrames({ options, tree, sessions, connections, order, outbox, authenticator });
     const holds = isStandalone(options) ? 'nothing' : 'back';
     this.#recovery = new Recovery(tree, { holds, readPlace: options.readPlace });
     if (audit !== undefined) this.#audit = audit;

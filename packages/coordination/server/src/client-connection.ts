@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { setTimeout } from '@reeve/base/timers';
 import type { ConnectionId } from '@reeve/replica';
 import { FrameSplitter, ops, WireError } from '@reeve/wire';
 import { ConnectionStats } from './connection-stats.ts';
@@ -23,6 +24,8 @@ const READ_AHEAD_AFTER_MS = 250;
 const READ_AHEAD_BYTES_MAX = 3 * 1024 * 1024;
 /** What a deferred frame counts in addition to its bytes. */
 const HELD_FRAME_OVERHEAD_BYTES = 256;
+/** The events of a paced connection are sent early at this size. */
+const PACED_BYTES_MAX = 32 * 1024;
 /** A ping is an xid and an opcode. Reeve's client appends a flag. */
 const PING = { opcodeOffset: 4, bytesMin: 8, bytesMax: 9 } as const;
 
@@ -92,6 +95,10 @@ export class ClientConnection {
   /** Whether part of a frame has arrived since the last `keepAlive`. */
   #isUploading = false;
   #first: Buffer = Buffer.alloc(0);
+  #paceMs = 0;
+  /** Set while the socket is corked, so that events accumulate in it. */
+  #paceTimer: NodeJS.Timeout | undefined;
+  #pacedAtMs = 0;
 
   constructor(id: ConnectionId, { socket, x509 }: Accepted, host: ConnectionHost) {
     this.id = id;
@@ -118,6 +125,7 @@ export class ClientConnection {
   send(bytes: Buffer): void {
     if (this.#closing) return;
     const socket = this.#socket;
+    if (this.#paceMs > 0) this.#applyPace(bytes);
     this.stats.recordResponses(bytes);
     this.#host.totals.bytesSent += bytes.length;
     if (socket.writableLength > UNREAD_BYTES_MAX) return this.evict('it reads responses too slowly');
@@ -126,6 +134,32 @@ export class ClientConnection {
     if (left > UNREAD_BYTES_SOFT && this.#readAheadBytes === 0) socket.pause();
     if (left > UNREAD_BYTES_FREE) this.#host.trackUnsentOutput(this, left);
   }
+
+  /** Sends watch events at most once per interval, unless a request awaits its response. 0 sends them at once. */
+  pace(intervalMs: number): void {
+    this.#paceMs = intervalMs;
+    this.#uncork();
+  }
+
+  #applyPace(bytes: Buffer): void {
+    if (this.stats.isAwaited || this.#socket.writableLength + bytes.length > PACED_BYTES_MAX) return this.#uncork();
+    if (this.#paceTimer !== undefined) return;
+    const nowMs = performance.now();
+    const waitMs = this.#pacedAtMs + this.#paceMs - nowMs;
+    if (waitMs <= 0) this.#pacedAtMs = nowMs;
+    else {
+      this.#socket.cork();
+      this.#paceTimer = setTimeout(this.#uncork, waitMs);
+    }
+  }
+
+  readonly #uncork = (): void => {
+    if (this.#paceTimer === undefined) return;
+    clearTimeout(this.#paceTimer);
+    this.#paceTimer = undefined;
+    this.#pacedAtMs = performance.now();
+    this.#socket.uncork();
+  };
 
   /** Processes deferred frames, and resumes reading if there is no backpressure. */
   resume(): void {
@@ -188,6 +222,7 @@ export class ClientConnection {
   end(): void {
     this.#closing = true;
     this.#held = [];
+    this.#uncork();
     this.#socket.destroySoon();
   }
 

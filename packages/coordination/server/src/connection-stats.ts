@@ -39,6 +39,11 @@ export class ConnectionStats {
     return this.#requests > 0;
   }
 
+  /** Whether a request has no response yet. */
+  get isAwaited(): boolean {
+    return this.#requests > this.#responses;
+  }
+
   /** Records an incoming frame. */
   recordRequest(bytes: Buffer, start: number, end: number): void {
     this.#requests += 1;

@@ -306,6 +306,7 @@ export class Member implements LogListener, ConnectionHost {
     }
     if (outbox.entries.length > 0) storage.append(outbox.entries);
     ensembleIo?.send(outbox.zab);
+    for (const [id, intervalMs] of outbox.paces) this.#connections.get(id)?.pace(intervalMs);
     for (const [id, writer] of outbox.replies) this.#connections.get(id)?.send(writer.take());
     for (const id of outbox.closing) this.#connections.get(id)?.end();
     for (const id of outbox.stalled) this.#deferred.add(id);

@@ -2,6 +2,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { createServer as createNetServer } from 'node:net';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { eventually, fourLetterWord, RawClient, temporaryDirectory } from '@reeve/testkit';
+import { ADD_WATCH_MODES } from '@reeve/wire';
 import { coordinatorConfig, type GivenConfig } from '../src/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
 
@@ -144,6 +145,23 @@ describe('a client that', () => {
     await first.destroy();
     const welcome = async () => (await connected(coordinator)).welcome;
     await eventually(welcome, { what: 'a place is free again' });
+  });
+
+  test('paces its events gets them in groups, before any reply and without one', async () => {
+    const coordinator = await started(temporaryDirectory(), { sync: 'never' });
+    const [watcher, writer] = [await connected(coordinator), await connected(coordinator)];
+    await watcher.request('addWatch', { path: '/', mode: ADD_WATCH_MODES.persistent_recursive });
+    await watcher.request('sync', { path: '/', mutedDepth: -1, paceMs: 100 });
+    let chunks = 0;
+    watcher.socket.on('data', () => {
+      chunks += 1;
+    });
+    const startedMs = performance.now();
+    for (let n = 0; n < 40; n += 1) await writer.create(`/a${n}`);
+    await eventually(() => watcher.notifications === 40, { what: 'all events have arrived' });
+    expect(chunks).toBeLessThanOrEqual(2 + (performance.now() - startedMs) / 90);
+    await writer.create('/b');
+    expect((await watcher.request('exists', { path: '/b', watch: false })).events).toHaveLength(41);
   });
 
   test('does not read responses gets backpressure, and receives them all later', async () => {

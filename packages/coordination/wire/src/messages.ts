@@ -34,9 +34,10 @@ export const existsRequest = withLast(
 export const pathAndWatch = record({ path: recurring, watch: bool });
 /**
  * sync. `mutedDepth` is a Reeve extension that ZooKeeper ignores: from now on, the connection gets no events for znodes
- * that are at least this many levels below the path.
+ * that are at least this many levels below the path. A negative depth keeps the current rule. So is `paceMs`: from now on,
+ * the server sends the connection's events at most that often, unless a reply takes them along.
  */
-export const syncRequest = withLast(record({ path: ustring }), 'mutedDepth', int);
+export const syncRequest = withLast(withLast(record({ path: ustring }), 'mutedDepth', int), 'paceMs', int);
 /** getACL, deleteContainer, getAllChildrenNumber. */
 export const pathOnly = record({ path: ustring });
 export const setDataRequest = record({ path: recurring, data, version: int });

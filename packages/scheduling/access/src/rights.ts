@@ -43,6 +43,8 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     full: { master: 'w' },
     'full-queues': { master: 'w' },
     primary: { master: 'w' },
+    // A master has to revoke a grant from before the roles.
+    'slot-grant': { master: 'w' },
     restored: { master: 'w' },
     masters: { master: 'cd' },
     'masters/*': { master: 'w' },

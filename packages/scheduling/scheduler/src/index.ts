@@ -1,4 +1,5 @@
 /** The scheduling decisions of the primary: cluster state, backlog, placement and retention. */
+export type { GrantedTask } from './backlog/granted-tasks.ts';
 export type { KeptRecords } from './backlog/kept-records.ts';
 export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';

@@ -1,5 +1,6 @@
 import { unreachable } from '@reeve/base';
-import type { KeyLimits, Refusal, TaskId } from '@reeve/tasks';
+import type { GrantedLane, KeyLimits, Refusal, TaskId } from '@reeve/tasks';
+import { GrantedTasks } from './backlog/granted-tasks.ts';
 import { HandlerDeclarations } from './backlog/handler-declarations.ts';
 import { KeptRecords } from './backlog/kept-records.ts';
 import { ReadyQueues } from './backlog/ready-queues.ts';
@@ -24,6 +25,7 @@ import { PendingRepairs } from './pending-repairs.ts';
 import { LastStarts } from './placement/last-starts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import { ResourceLedger } from './placement/resource-plan.ts';
+import { SlotGrants } from './placement/slot-grants.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
 import { WorkerLoads } from './placement/worker-loads.ts';
 import { WorkerRoster } from './placement/worker-roster.ts';
@@ -45,6 +47,7 @@ const SUCCESS = { outcome: 'succeeded' } as const;
 export class SchedulerState implements ClusterStateListener {
   readonly specs: TaskSpecs;
   readonly reads: TaskReads;
+  readonly granted: GrantedTasks;
   readonly records: KeptRecords;
   readonly workers: WorkerRoster;
   readonly statistics: BacklogStatistics;
@@ -69,6 +72,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly #readyQueues = new ReadyQueues();
   readonly #workerLoads = new WorkerLoads(this.#readyQueues);
   readonly #gates: Gates;
+  readonly #grants: SlotGrants;
   readonly #deadlines = new Deadlines();
   readonly #repairs: PendingRepairs;
   readonly #assignedTwice: TaskId[] = [];
@@ -116,7 +120,9 @@ export class SchedulerState implements ClusterStateListener {
       declarations: this.#declarations,
     };
     const [repairs, readyQueues, workerLoads] = [this.#repairs, this.#readyQueues, this.#workerLoads];
-    const specs = new TaskSpecs({ ...shared, preloaded, cancellations, expiringTasks, census });
+    const grants = new SlotGrants({ ...shared, awake: readyQueues.awake, workers: workerLoads });
+    this.#grants = grants;
+    const specs = new TaskSpecs({ ...shared, grants, preloaded, cancellations, expiringTasks, census });
     const waiting = new WaitingTasks({ ...shared, specs, steps, repairs, cancellations, requests });
     this.specs = specs;
     this.#waiting = waiting;
@@ -131,6 +137,7 @@ export class SchedulerState implements ClusterStateListener {
       census,
       outcomes,
     });
+    this.granted = new GrantedTasks({ ...shared, grants, waiting, specs, reads: this.reads, census, outcomes });
     this.workers = new WorkerRoster({
       ...shared,
       loads: workerLoads,
@@ -223,10 +230,16 @@ export class SchedulerState implements ClusterStateListener {
     return decided;
   }
 
+  /** Returns the tasks that their submitters may assign; see `SlotGrants.update`. */
+  updateGrants(now: number): readonly GrantedLane[] {
+    return this.#grants.update(now, () => this.#backlog.unread + this.#preloaded.count > 0 || this.workers.hasUnread);
+  }
+
   /** Sets the queue concurrency limits. Existing assignments are unaffected. */
   limitQueues(limits: QueueLimits): void {
     this.#gates.pauses.pauseQueues(limits);
     this.#gates.concurrency.limitQueues(limits, listAdoptedTasks(this.#cluster));
+    this.granted.limitsChanged();
   }
 
   /** Sets the per-key concurrency limits. Existing assignments are unaffected. */
@@ -328,6 +341,8 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   taskSucceeded(view: TaskView): void {
+    // The census reads the status of a task whose spec is unread.
+    if (view.counter === undefined) return;
     this.outcomes.learnStatus(view, SUCCESS, this.#clock.now);
     if (!this.expiringTasks.needsStatus(view)) this.census.offerSuccess(view);
   }
@@ -342,7 +357,8 @@ export class SchedulerState implements ClusterStateListener {
         if (before === 'assigned' && view.pending?.spec === 'outdated') return this.#waiting.reread(view);
         return this.#waiting.update(view);
       case 'assigned':
-        // The dissolution of a batch can assign a task that was retried meanwhile, and has not been read since.
+        // The dissolution of a batch locks its tasks. It can assign one that was deleted or retried meanwhile.
+        if (before === 'absent' && !this.#repairs.isLocked(view.taskId)) return this.granted.add(view);
         if (before !== 'assigned' && view.pending?.requirements === undefined) this.reads.inherit(view);
         return this.#waiting.assigned(view);
       case 'finished':

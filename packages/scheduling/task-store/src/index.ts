@@ -63,6 +63,7 @@ export { forwardSignals } from './signal-starts/forward-signals.ts';
 export { decodeStartSignal } from './signal-starts/start-signals.ts';
 export { type SignalledSubmit, submitWithSignal } from './signal-starts/submit-with-signal.ts';
 export { type SendResult, type SignalSender, SignalStore } from './signal-store.ts';
+export { type StoredGrant, submitGranted, watchSlotGrant } from './slot-grant-store.ts';
 export { specBytes } from './spec-bytes.ts';
 export { SpecCache } from './spec-cache.ts';
 export { type KeySearch, sweepKeys } from './stale-keys.ts';

@@ -122,7 +122,8 @@ export function toCarriedResults(
 ): { readonly assignment: RecordResult<Assignment>; readonly spec: RecordResult<TaskSpec> } | undefined {
   const found = toRecordResult('assignment', { ok: true, ...content }, decodeCarriedTask);
   if (found.kind !== 'found' || found.value === undefined) return undefined;
-  const { assignment, spec, czxid, ctime, version } = found.value;
+  const { assignment, spec, version } = found.value;
+  const { czxid, ctime } = assignment.isGranted ? found : found.value;
   return {
     assignment: { ...found, value: assignment },
     spec: correctClockSkew({ kind: 'found', value: spec, czxid, ctime, version }),

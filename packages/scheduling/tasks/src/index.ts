@@ -57,6 +57,7 @@ export * from './placement/bundles.ts';
 export * from './placement/device-pool.ts';
 export * from './placement/pins.ts';
 export * from './placement/resources.ts';
+export * from './placement/slot-grant.ts';
 export { offers, runsOnce, type TaskRequirements, toRequirements } from './placement/task-requirements.ts';
 export * from './placement/worker-demands.ts';
 export * from './records/audit-layout.ts';

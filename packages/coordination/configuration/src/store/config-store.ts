@@ -12,7 +12,7 @@ import {
 import { ensurePath, raceWithAbort, retrying, toAbortSignal, type WaitOptions } from '@reeve/recipes';
 import { configError } from '../config-error.ts';
 import { decode, encode, type RevisionRecord } from '../model/records.ts';
-import type { ConfigLayout } from './config-layout.ts';
+import { ConfigLayout } from './config-layout.ts';
 
 /** Number of recent change ids retained, so that a change whose response was lost is not applied twice. */
 const RECENT_MAX = 32;
@@ -126,6 +126,11 @@ export class ConfigStore {
     await this.#client.multi(all);
   }
 
+  /** The znode version of the revision, which every change raises. */
+  async readVersion(): Promise<number> {
+    return ((await this.#client.exists(this.layout.revision)) ?? (await this.#revision())).version;
+  }
+
   async #revision(): Promise<StoredRevision> {
     const { revision: path } = this.layout;
     try {
@@ -189,4 +194,9 @@ function isPermanent(seen: { revision: number; count: number }, revision: number
 function estimateBytes(part: TransactionPart): number {
   const data = 'data' in part ? (part.data?.length ?? 0) : 0;
   return part.path.length + data + 64;
+}
+
+/** Returns the znode version of a configuration's revision, so that a transaction can check that no key has changed. */
+export function readRevisionVersion(client: Coordination, path: string): Promise<number> {
+  return new ConfigStore(client, new ConfigLayout(path)).readVersion();
 }

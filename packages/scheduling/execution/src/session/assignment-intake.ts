@@ -46,6 +46,7 @@ interface AssignmentIntakeOptions
   readonly lease: LeaseKeeper;
   readonly origin: WorkerOrigin;
   readonly phase: () => SessionPhase;
+  readonly countSlots: () => number;
 }
 
 /** Acts on what the primary writes for a worker: starts or refuses each new assignment, and passes on cancellations. */
@@ -102,6 +103,9 @@ export class AssignmentIntake {
     if (this.#options.phase() !== 'accepting' || this.#held.all.size > ASSIGNMENTS_MAX)
       return this.#held.handBackOne(active);
     if (this.#isLate(active, assignment.ctime)) return this.#held.handBackOne(active);
+    // Its submitter knew no loads. In the pool's queue it could miss a free worker, or pass a task of higher priority.
+    if (active.assignment.isGranted && this.#held.all.size > this.#options.countSlots())
+      return this.#held.handBackOne(active);
     if (isPinnedElsewhere(task, receiver.release)) return this.#held.handBackOne(active);
     const { settings, pool } = this.#options;
     const error =

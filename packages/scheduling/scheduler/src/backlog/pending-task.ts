@@ -126,6 +126,7 @@ class Details {
   bundle: RunningBundle | undefined = undefined;
   isOutdated = false;
   wasRead = false;
+  isUnlimited = false;
   isRetryInherited = false;
   slotSince: number | undefined = undefined;
   slotUsage: QueueUsage | undefined = undefined;
@@ -202,6 +203,22 @@ export class PendingTask {
   /** Whether it was submitted in this term and its spec has never been read. */
   get isUnreadArrival(): boolean {
     return this.arrivedAs > 0 && this.requirements === undefined && !this.#details.wasRead;
+  }
+
+  /** Marks a task that its submit has assigned. `GrantedTasks` counts it as submitted. */
+  markGranted(): void {
+    const details = PendingTask.#edit(this);
+    details.wasRead = true;
+    details.isUnlimited = true;
+  }
+
+  /** Whether it is known to count towards no limit and to need no resources, although its spec is unread. */
+  get isUnlimited(): boolean {
+    return this.#details.isUnlimited;
+  }
+
+  markLimitsUnknown(): void {
+    PendingTask.#edit(this).isUnlimited = false;
   }
 
   /** Whether its unread records were written before this term. */

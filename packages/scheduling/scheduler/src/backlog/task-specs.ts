@@ -1,10 +1,11 @@
 import { measureJson } from '@reeve/base';
-import { hasSerialKey, type NewTask, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { hasSerialKey, type NewTask, type TaskId, type TaskRequirements, type TaskSpec } from '@reeve/tasks';
 import { listAdoptedTasks } from '../cluster/adopted-tasks.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { Deadlines } from '../deadlines.ts';
 import type { Cancellations } from '../durable/cancellations.ts';
 import type { Gates } from '../gates/gates.ts';
+import type { SlotGrants } from '../placement/slot-grants.ts';
 import type { PlanClock } from '../plan-clock.ts';
 import type { ExpiringTasks } from '../retention/expiring-tasks.ts';
 import type { PreloadedRecords } from '../standby/preloaded-records.ts';
@@ -27,6 +28,7 @@ interface TaskSpecsOptions {
   readonly expiringTasks: ExpiringTasks;
   readonly census: TaskCensus;
   readonly declarations: HandlerDeclarations;
+  readonly grants: SlotGrants;
 }
 
 /** Passes a task's spec to every part that depends on it, whether it was read, preloaded or submitted by this primary. */
@@ -44,6 +46,7 @@ export class TaskSpecs {
   readonly #expiringTasks: ExpiringTasks;
   readonly #census: TaskCensus;
   readonly #declarations: HandlerDeclarations;
+  readonly #grants: SlotGrants;
   /** The specs of tasks that this primary is submitting. */
   readonly #submitting = new Map<TaskId, TaskSpec>();
 
@@ -59,6 +62,7 @@ export class TaskSpecs {
     this.#expiringTasks = options.expiringTasks;
     this.#census = options.census;
     this.#declarations = options.declarations;
+    this.#grants = options.grants;
   }
 
   /** Registers tasks that this primary is about to submit, which saves reading them. Always follow with `endSubmit`. */
@@ -81,8 +85,10 @@ export class TaskSpecs {
 
   /** Like `apply`, for a waiting task. It may be a new submission, or the first task with keys. */
   learn(task: PendingTask, spec: StoredSpec): void {
-    if (task.isUnreadArrival) this.submitted.add(spec.value.queue);
+    const isNew = task.isUnreadArrival;
+    if (isNew) this.submitted.add(spec.value.queue);
     this.apply(task, spec);
+    if (isNew && task.notBefore === 0) this.#grants.countArrival(task.requirements as TaskRequirements);
     if (task.keys.length > 0) this.#gates.concurrency.keysSeen(listAdoptedTasks(this.#cluster));
   }
 

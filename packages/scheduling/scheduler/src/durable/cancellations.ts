@@ -56,6 +56,11 @@ export class Cancellations {
     this.#isOverdue = isOverdue;
   }
 
+  /** Whether `holdBack` has stopped a task that `takeReleased` has yet to return. */
+  get isHoldingBack(): boolean {
+    return this.#held.size > 0;
+  }
+
   /** Call when the spec of an unfinished task is read. A child that arrives late is cancelled too. */
   learnSpec(taskId: TaskId, { parent, ancestors = NONE, attached, cleanUp }: TaskSpec): void {
     this.check(taskId);

@@ -52,7 +52,7 @@ export class BreakerGate implements Gate {
   readonly #trials = new Map<string, Trial>();
   readonly #changed = new Set<Circuit>();
   /** A gate of its own, so that the tasks that yield do not block the line of a key. Its "key" is the id of a circuit. */
-  readonly #yielding: Gate = { ofKey: (task, id) => this.#toYield(task, id) };
+  readonly #yielding: Gate = { appliesTo: () => false, ofKey: (task, id) => this.#toYield(task, id) };
   #policies = NO_BREAKERS;
   #now = 0;
   #isRestoring = false;
@@ -96,6 +96,10 @@ export class BreakerGate implements Gate {
   /** Whether a breaker applies, open or not. Such a task has to start when the primary assigns it. */
   isGuarded({ handler }: Pick<TaskRequirements, 'handler'>, keys: readonly string[] = NONE): boolean {
     return this.#listCircuits(handler, keys).length > 0;
+  }
+
+  appliesTo(requirements: TaskRequirements): boolean {
+    return this.isGuarded(requirements);
   }
 
   isOpen(id: string): boolean {

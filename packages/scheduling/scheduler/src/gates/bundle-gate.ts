@@ -32,6 +32,10 @@ export class BundleGate implements Gate {
     this.#now = now;
   }
 
+  appliesTo({ bundling }: TaskRequirements): boolean {
+    return bundling !== undefined;
+  }
+
   ofQueue(head: PendingTask): readonly Allowance[] {
     const requirements = head.requirements as TaskRequirements;
     const { bundling } = requirements;

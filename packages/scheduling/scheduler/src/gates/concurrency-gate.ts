@@ -112,7 +112,7 @@ export class ConcurrencyGate implements Gate {
       return this.#count(view, awaitsStore ? task.keys : listNames(task.requirements, task.keys));
     }
     // A task whose spec is read again keeps its counts meanwhile.
-    if (this.#counted.has(view)) return;
+    if (this.#counted.has(view) || task?.isUnlimited === true) return;
     if (!this.#reading.has(view)) this.#unknown.add(view);
     if (isTaken) this.#unknownWaiting.delete(view);
     else this.#unknownWaiting.add(view);
@@ -175,6 +175,10 @@ export class ConcurrencyGate implements Gate {
   /** Whether such tasks count towards a limit of their queue. */
   isQueueLimited({ queue, isWorkflow }: TaskRequirements): boolean {
     return this.#queueLimits.size > 0 && isWorkflow !== true && this.#queueLimits.has(queue);
+  }
+
+  appliesTo({ queue }: TaskRequirements): boolean {
+    return this.#queueLimits.has(queue);
   }
 
   ofQueue(head: PendingTask): readonly Allowance[] {

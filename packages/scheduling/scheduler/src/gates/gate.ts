@@ -1,4 +1,4 @@
-import type { WaitingReason } from '@reeve/tasks';
+import type { TaskRequirements, WaitingReason } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { Charge } from './token-buckets.ts';
 
@@ -23,6 +23,8 @@ export interface Allowance {
  * all read the same allowances. A gate holds no blocked tasks: it notifies `BlockedTasks` when a limit may have gained room.
  */
 export interface Gate {
+  /** Whether it limits, counts or follows such tasks even if they have no keys. No slot grant covers them then. */
+  appliesTo(requirements: TaskRequirements): boolean;
   /** Returns the limits on a whole ready queue, given its first task. */
   ofQueue?(head: PendingTask): readonly Allowance[];
   /** Returns the limit on one of a task's keys. Later tasks pass a task that it blocks. */

@@ -1,4 +1,4 @@
-import type { TaskId } from '@reeve/tasks';
+import type { TaskId, TaskRequirements } from '@reeve/tasks';
 import type { PendingTask, Stage } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { TaskView } from '../cluster/task-view.ts';
@@ -81,6 +81,11 @@ export class Gates {
     this.reservations.wake(now);
     for (const gate of this.#all) gate.wake?.(now);
     this.blocked.wake(now);
+  }
+
+  /** Whether tasks without keys have to pass any gate. */
+  appliesTo(requirements: TaskRequirements): boolean {
+    return this.#all.some((gate) => gate.appliesTo(requirements));
   }
 
   /** Lists the limits on a ready queue, given its first task. */

@@ -29,6 +29,10 @@ export class PauseGate implements Gate {
     return this.#queues.has(queue) || (handler !== undefined && this.#handlers.has(handler));
   }
 
+  appliesTo(requirements: TaskRequirements): boolean {
+    return this.isPaused(requirements);
+  }
+
   ofQueue(head: PendingTask): readonly Allowance[] {
     if (this.#queues.size + this.#handlers.size === 0) return NONE;
     const { queue, handler } = head.requirements as TaskRequirements;

@@ -94,6 +94,10 @@ export class RateGate implements Gate {
     return this.#sharedBuckets(requirements).length > 0;
   }
 
+  appliesTo(requirements: TaskRequirements): boolean {
+    return this.isLimited(requirements);
+  }
+
   ofQueue(head: PendingTask): readonly Allowance[] {
     const requirements = head.requirements as TaskRequirements;
     const buckets = this.#sharedBuckets(requirements);

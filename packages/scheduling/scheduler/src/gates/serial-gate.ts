@@ -57,6 +57,10 @@ export class SerialGate implements Gate {
     for (const key of keys) if (isSerialKey(key) && this.findNext(key) !== undefined) this.#blocked.open(key);
   }
 
+  appliesTo(): boolean {
+    return false;
+  }
+
   wake(now: number): void {
     for (let task = this.#unreadUntilDue.takeDue(now); task !== undefined; task = this.#unreadUntilDue.takeDue(now))
       this.#unread.push(task);

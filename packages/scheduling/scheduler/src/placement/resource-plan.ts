@@ -33,7 +33,7 @@ export class ResourceLedger {
       if (task.reservedFor === undefined) this.#inFlight.delete(task);
       else if (task.reservedFor === load) tasks.push(task);
     }
-    if (tasks.some((task) => task?.requirements === undefined)) return undefined;
+    if (tasks.some((task) => task?.requirements === undefined && task?.isUnlimited !== true)) return undefined;
     return tasks
       .map((task) => (task?.isPassenger ? undefined : task?.requirements?.needs))
       .filter((needs) => needs !== undefined);

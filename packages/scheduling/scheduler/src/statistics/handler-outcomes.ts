@@ -3,6 +3,7 @@ import {
   FAILURES_KEPT_MS,
   type HandlerFailures,
   type RetryRecord,
+  type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
@@ -51,6 +52,12 @@ export class HandlerOutcomes {
       if (before === 'assigned') this.progressAt = now;
       this.#finished.set(view, toHandler(view.pending));
     }
+  }
+
+  /** Takes the spec of a task that has finished before the primary read it. */
+  learnSpec(view: TaskView, { work }: TaskSpec): void {
+    if (this.#finished.get(view) !== UNKNOWN) return;
+    this.#finished.set(view, work.kind === 'handler' ? work.handler.slice(0, NAME_LENGTH_MAX) : COMMAND);
   }
 
   /** Takes the outcome of a finished task. Tasks that finished before this term are ignored. */

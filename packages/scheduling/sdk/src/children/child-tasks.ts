@@ -47,6 +47,7 @@ import { LargeValues } from '../values/large-values.ts';
 import { withWorkflowVersion } from '../workflows/workflow-version.ts';
 import { AttemptRecord } from './attempt-record.ts';
 import { selectHosts } from './broadcast-hosts.ts';
+import { ChildGrants } from './child-grants.ts';
 import { childId, listEarlierChildIds, type Parent } from './child-id.ts';
 import type {
   BroadcastHosts,
@@ -138,6 +139,7 @@ export class ChildTasks {
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
   readonly #fences = new WeakMap<AbortSignal, SubmitFence>();
   readonly #plainParents = new WeakMap<AbortSignal, PlainParent>();
+  readonly #grants = new WeakMap<AbortSignal, ChildGrants>();
   readonly #records = new WeakMap<AbortSignal, Promise<AttemptRecord>>();
 
   constructor({ client, root, connect, tls, keyring, blobWaits }: ChildTasksOptions) {
@@ -477,6 +479,7 @@ export class ChildTasks {
       // children outlive their parent, unless a timeout or an abort has rejected their submit.
       abandoned: attached || cleanUp ? signal : parent.interrupted,
       onRefused,
+      claim: this.#findClaim(parent, signal),
       isUnwanted,
       child,
       childKey: verb === 'submit' && mark && 'key' in mark ? mark.key : undefined,
@@ -496,6 +499,17 @@ export class ChildTasks {
       if (placement.how !== 'joined') return placement;
       return this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId }).then(() => placement);
     });
+  }
+
+  /** Only the first attempt of a parent's first run derives ids that no task has had. */
+  #findClaim(
+    { taskId, holder, attempt, redriven, restarts }: RequestingParent,
+    signal: AbortSignal,
+  ): ChildGrants | undefined {
+    if (holder === undefined || attempt !== 1 || redriven > 0 || restarts) return undefined;
+    const { connection, layout } = this.#handles;
+    const create = () => new ChildGrants({ connection, layout, parent: taskId, workerId: holder.workerId, signal });
+    return this.#grants.getOrInsertComputed(signal, create);
   }
 
   /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */

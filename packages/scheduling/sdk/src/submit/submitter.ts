@@ -37,6 +37,7 @@ import { toComparableWork, withWorkflowVersion } from '../workflows/workflow-ver
 import { Admission, type Applicant } from './admission.ts';
 import { quoteValue } from './argument-checks.ts';
 import { findCallerTrace } from './caller-trace.ts';
+import type { GrantClaim } from './granted-submits.ts';
 import { withRequestIndex } from './invalid-task.ts';
 import { ReplacementOrder } from './replacement-order.ts';
 import { requireTrimmedNames } from './request-names.ts';
@@ -90,6 +91,8 @@ export interface ChildPlan
   readonly isUnwanted?: (() => boolean) | undefined;
   /** Once this is aborted, no write of the child begins. */
   readonly abandoned?: AbortSignal | undefined;
+  /** Set if the child may use a slot grant. */
+  readonly claim?: GrantClaim | undefined;
   /** Called when a full coordinator has refused the child. Throws if waiting cannot help. */
   readonly onRefused: () => Promise<void>;
 }
@@ -104,6 +107,7 @@ const TASKS_KEPT_MAX = BATCHES_IN_FLIGHT * BATCH_DEFAULT;
 const BATCH_BYTES_MAX = 8 * 1024 * 1024;
 /** The spec has the key only for display. */
 const CHILD_KEY_STORED_MAX = 128;
+const UNCONDITIONAL: Pick<OwnTask, 'claim'> = { claim: {} };
 const ROOM_BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
 /** Builds and writes tasks. Ids are generated on the client, so an unacknowledged write can be repeated safely. */
@@ -142,7 +146,9 @@ export class Submitter {
   }
 
   async submit(request: TaskRequest, options: CallOptions): Promise<Placed> {
-    const [placed] = await this.#send([newTask(request)], options);
+    const task = newTask(request);
+    const isNew = task.id === 'made' && this.#parent() === undefined;
+    const [placed] = await this.#send([isNew ? Object.assign(task, UNCONDITIONAL) : task], options);
     return placed as Placed;
   }
 
@@ -193,7 +199,9 @@ export class Submitter {
     if (shard !== undefined) spec.shard = shard;
     if (plan.childKey !== undefined) spec.childKey = plan.childKey.slice(0, CHILD_KEY_STORED_MAX);
     const task: OwnTask =
-      child === undefined ? own : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'derived' };
+      child === undefined
+        ? own
+        : { ...own, taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'derived', claim: plan.claim };
     const tasks = [asChild(withTrace(trace, replaces === undefined ? task : { replaces, ...task }), parent, inherited)];
     const options = isUnwanted === undefined ? {} : { beforeWrite: () => requireWanted(isUnwanted) };
     const submit = () => this.#submitNow(tasks, options, inherited.isChild ? parent : undefined);
@@ -462,6 +470,8 @@ interface OwnTask extends MarkedTask, LinkedTask, Applicant, Pick<UniqueTask, 'n
   readonly ifTaken: UniqueThen;
   /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */
   readonly abandoned?: AbortSignal;
+  /** Set if it may use a slot grant. */
+  readonly claim?: GrantClaim | undefined;
   /** The signal that goes with it. Such a task is submitted alone. */
   readonly sent?: ParsedSignal;
   /** How the spans of its attempts relate to the submit span. */

@@ -6,6 +6,7 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireSignal } from './argument-checks.ts';
+import { type GrantClaim, GrantedSubmits } from './granted-submits.ts';
 import type { OrderedCallOptions } from './unique-submitter.ts';
 
 /** When a submit found an existing task with its id. After a retry, that task may be its own. */
@@ -16,6 +17,7 @@ export type Duplicates = ReadonlyMap<TaskId, DuplicateOrigin>;
 
 interface Member {
   readonly task: EncodedTask;
+  readonly claim: GrantClaim | undefined;
   readonly signal: AbortSignal | undefined;
   readonly beforeWrite: OrderedCallOptions['beforeWrite'];
   readonly resolve: (duplicates: Duplicates | Promise<Duplicates>) => void;
@@ -36,15 +38,22 @@ export class TaskWriter {
   onLoneWrite: ((taskId: TaskId) => void) | undefined;
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
+  readonly #granted: GrantedSubmits;
+  /** The writes of single submits that are in flight, or have ended in this turn of the event loop. */
+  #recentWrites = 0;
   #group: Member[] = [];
   #groupBytes = 0;
 
   constructor(connection: ReconnectingClient, layout: Layout) {
     this.#connection = connection;
     this.#layout = layout;
+    this.#granted = new GrantedSubmits(layout);
   }
 
-  write(tasks: readonly LinkedTask[], options: OrderedCallOptions): Promise<Duplicates> {
+  write(
+    tasks: readonly (LinkedTask & { readonly claim?: GrantClaim | undefined })[],
+    options: OrderedCallOptions,
+  ): Promise<Duplicates> {
     const [task] = tasks;
     const { signal, timeoutMs, beforeWrite } = options;
     requireSignal(signal);
@@ -54,7 +63,7 @@ export class TaskWriter {
       return this.#writeAlone(tasks, options, 0);
     }
     return new Promise((resolve, reject) =>
-      this.#join({ task: encodeTask(task), signal, beforeWrite, resolve, reject }),
+      this.#join({ task: encodeTask(task), claim: task.claim, signal, beforeWrite, resolve, reject }),
     );
   }
 
@@ -72,9 +81,21 @@ export class TaskWriter {
     if (first === undefined) return;
     this.#group = [];
     this.#groupBytes = 0;
-    if (group.length > 1) return void this.#writeGroup(group);
-    first.resolve(this.#writeAlone([first.task], { signal: first.signal, beforeWrite: first.beforeWrite }, 0));
-    this.onLoneWrite?.(first.task.taskId);
+    // A stream of submits is cheaper through the primary, which assigns many tasks with one write.
+    const claim = this.#recentWrites === 0 ? first.claim : undefined;
+    this.#recentWrites += 1;
+    if (group.length > 1) return void this.#writeGroup(group).then(this.#endWrite);
+    const { task, signal, beforeWrite } = first;
+    const writing = this.#writeAlone([task], { signal, beforeWrite, ...(claim && { granted: { task, claim } }) }, 0);
+    writing.then(this.#endWrite, this.#endWrite);
+    first.resolve(writing);
+    this.onLoneWrite?.(task.taskId);
+  };
+
+  readonly #endWrite = (): void => {
+    setImmediate(() => {
+      this.#recentWrites -= 1;
+    });
   };
 
   /**
@@ -115,14 +136,22 @@ export class TaskWriter {
   /** @param doubtfulTries the number of earlier writes of these tasks whose outcome is unknown */
   async #writeAlone(
     tasks: readonly LinkedTask[],
-    options: OrderedCallOptions,
+    options: OrderedCallOptions & { readonly granted?: Parameters<GrantedSubmits['trySubmit']>[1] },
     doubtfulTries: number,
   ): Promise<Duplicates> {
     let tries = doubtfulTries;
     const send = (client: Coordination, request: RequestOptions) => {
       options.beforeWrite?.();
       tries += 1;
-      return new TaskStore(client, this.#layout).submit(tasks, request);
+      const submit = () => new TaskStore(client, this.#layout).submit(tasks, request);
+      const granted =
+        options.granted && tries === 1 ? this.#granted.trySubmit(client, options.granted, request) : undefined;
+      if (granted === undefined) return submit();
+      return granted.then((isWritten) => {
+        if (isWritten) return [];
+        options.beforeWrite?.();
+        return submit();
+      });
     };
     const { turn } = options;
     const existing = await this.#connection.run(

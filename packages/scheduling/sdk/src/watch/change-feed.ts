@@ -59,6 +59,9 @@ export class ChangeFeed {
   readonly #unread = new BoundedQueue<Unread>(UNREAD_MAX);
   /** The pending calls of `flush`, each with the number of changes that precede it. */
   readonly #flushes: { readonly after: number; readonly resolve: () => void }[] = [];
+  #last: RawChange | undefined;
+  /** The changes that were offered again in a later place. */
+  readonly #repeated = new WeakSet<Unread>();
   #received = 0;
   #overflow = false;
   #wake = deferred();
@@ -124,6 +127,17 @@ export class ChangeFeed {
     if (change === undefined || this.#taskIds?.has(change.taskId) === false) return;
     if (this.#taskIds !== undefined) this.#trackFinished(change);
     this.#offer(change);
+    this.#reorderGranted(change);
+  }
+
+  /** A submit under a slot grant creates the assignment just before the task. The feed reports it after the task. */
+  #reorderGranted(change: RawChange): void {
+    const last = this.#last;
+    this.#last = change;
+    const isSubmit = change.kind === 'waiting' && change.reason === 'submitted';
+    if (!isSubmit || last?.kind !== 'assigned' || last.taskId !== change.taskId) return;
+    this.#repeated.add(last);
+    this.#offer({ ...last, at: change.at });
   }
 
   #offerPublished({ type, path }: WatchedEvent): void {
@@ -168,7 +182,7 @@ export class ChangeFeed {
   #take(): readonly Unread[] {
     const taken: Unread[] = [];
     for (let change = this.#unread.take(); change !== undefined; change = this.#unread.take()) {
-      taken.push(change);
+      if (change.kind !== 'assigned' || !this.#repeated.has(change)) taken.push(change);
       if (taken.length === BATCH_MAX) break;
     }
     return taken;

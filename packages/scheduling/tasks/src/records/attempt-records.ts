@@ -106,6 +106,8 @@ export interface Assignment {
   readonly guard?: Guard;
   /** Set if it counts towards the concurrency limit of its queue. */
   readonly isQueueLimited?: true;
+  /** Set if the task's submit has created it under a slot grant. A worker without a free slot hands it back at once. */
+  readonly isGranted?: true;
   /** Set if earlier attempts have left no checkpoint, journal or streams, so the worker need not look for them. */
   readonly left?: 'nothing';
   /** The batch that first assigned the task. The same attempt continues. */

@@ -219,6 +219,16 @@ export function encodeAssignment(assignment: Assignment, task?: Znode): Buffer {
   return Buffer.from(`{${fields},"task":{"czxid":${czxid},"ctime":${ctime},"version":${version},"spec":${task.data}}}`);
 }
 
+const GRANTED_START = Buffer.from(
+  `{"v":${PAYLOAD_VERSION},"attempt":1,"workersLost":0,"repeat":"repeatable","isGranted":true,"task":{"czxid":0,"ctime":0,"version":0,"spec":`,
+);
+const GRANTED_END = Buffer.from('}}');
+
+/** Encodes the assignment that a submit creates with its task. The task's `czxid` and `ctime` are those of the assignment. */
+export function encodeGrantedAssignment(spec: Buffer): Buffer {
+  return Buffer.concat([GRANTED_START, spec, GRANTED_END]);
+}
+
 /** An assignment and its embedded spec, with the stat fields of the spec's znode. */
 export interface CarriedTask extends Pick<Stat, 'czxid' | 'ctime' | 'version'> {
   readonly assignment: Assignment;
@@ -508,6 +518,10 @@ function plainAssignment(raw: Raw): Assignment | undefined {
   if (isRare || raw.startWithinMs !== undefined || raw.isQueueLimited !== undefined || raw.guard !== undefined) return;
   if (raw.bundle !== undefined) return;
   if (!isCount(attempt) || attempt === 0 || !isCount(workersLost) || !isRepeat(repeat)) return;
+  if (raw.isGranted !== undefined)
+    return raw.isGranted === true && raw.left === undefined
+      ? { attempt, workersLost, repeat, isGranted: true }
+      : undefined;
   if (raw.left !== undefined)
     return raw.left === 'nothing' ? { attempt, workersLost, repeat, left: raw.left } : undefined;
   return { attempt, workersLost, repeat } satisfies Required<
@@ -520,6 +534,7 @@ function plainAssignment(raw: Raw): Assignment | undefined {
       | 'startWithinMs'
       | 'isQueueLimited'
       | 'guard'
+      | 'isGranted'
       | 'left'
       | 'batch'
       | 'bundle'

@@ -89,6 +89,8 @@ export class Layout {
   readonly full: string;
   /** Lists the queues that have reached their maximum backlog. Empty or missing while no queue has one. */
   readonly fullQueues: string;
+  /** Holds the primary's `SlotGrant`. Empty or missing while it grants nothing. */
+  readonly slotGrant: string;
   /** The number of tasks by queue and state, as the primary last published it. */
   readonly counts: string;
   /** Holds the pages of the index of tasks that are due much later. */
@@ -132,6 +134,7 @@ export class Layout {
     this.throttles = `${root}/throttles`;
     this.full = `${root}/full`;
     this.fullQueues = `${root}/full-queues`;
+    this.slotGrant = `${root}/slot-grant`;
     this.counts = `${root}/counts`;
     this.delayIndex = `${root}/delay-index`;
     this.dataVersion = `${root}/data-version`;

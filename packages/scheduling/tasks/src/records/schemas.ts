@@ -322,6 +322,7 @@ const assignment = z.object({
   startWithinMs: count.exactOptional(),
   guard: guard.exactOptional(),
   isQueueLimited: z.literal(true).exactOptional(),
+  isGranted: z.literal(true).exactOptional(),
   left: z.literal('nothing').exactOptional(),
   batch: z.string().exactOptional(),
   bundle: bundle.exactOptional(),

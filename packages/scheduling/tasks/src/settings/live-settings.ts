@@ -143,6 +143,11 @@ export function configPath(root: string): string {
   return `${root}/config`;
 }
 
+/** Returns the znode that every change of that configuration writes. */
+export function configRevisionPath(root: string): string {
+  return `${configPath(root)}/revision`;
+}
+
 function keepObjects(settings: unknown): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(settings ?? {}).filter(([, value]) => typeof value === 'object' && value !== null),

@@ -6,6 +6,7 @@ import { benchCrash } from './crash.ts';
 import { drain } from './drain.ts';
 import { benchDurable, benchReleaseCheck, benchStepLimits } from './durable.ts';
 import { compareDurablePeers } from './durable-peers/compare.ts';
+import { benchEvents } from './events.ts';
 import { compareFailover } from './failover.ts';
 import { benchFairness } from './fairness.ts';
 import { Fleet, WORKER_KINDS } from './fleet.ts';
@@ -53,6 +54,7 @@ npm run bench -- history [--tasks 50000] [--rows 5000000] [--only archiving,look
 npm run bench -- large-values [--large 2000] [--tasks 50000]
 npm run bench -- serve [--only start,idle,load] [--reps 3] [--rounds 9]
 npm run bench -- outbox [--tasks 50000] [--reps 3] [--peers DIR]
+npm run bench -- events [--reps 3]
 npm run bench -- tabs
 npm run bench -- worker [--tasks 50000] [--slots CORES] [--worker processes|shared|program]
 
@@ -109,6 +111,8 @@ serve measures the start-up time of that command, and its memory when idle and d
 
 outbox compares the drain rate of a PostgreSQL table with submitAll(), and the time from commit to start with pg-boss's.
 
+events compares an emit to three subscribers with three submits.
+
 tabs counts the coordinator requests that one and twenty open console pages cause.
 
 fairness measures the latency of a task in one namespace while another namespace is under load.
@@ -158,6 +162,7 @@ else if (what === 'growth') await runWithCleanUp(() => benchGrowth(options, say)
 else if (what === 'durable-peers') await runWithCleanUp(() => compareDurablePeers(options, say));
 else if (what === 'python') await runWithCleanUp(() => compareCelery(options, say));
 else if (what === 'outbox') await runWithCleanUp(() => benchOutbox(options, say));
+else if (what === 'events') await runWithCleanUp(() => benchEvents(Number(options.reps), say));
 else if (what === 'worker') await measureWorker();
 else if (what === 'failover') {
   await compareFailover(

@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { durableHandler, newTaskId, runWorker } from '@reeve/library';
+import { durableHandler, handler, newTaskId, runWorker } from '@reeve/library';
 import { type OutboxOptions, runOutbox } from '@reeve/library/relay';
 import { openTable } from '@reeve/relay';
 import { connect as connectHttp } from '@reeve/sdk/http';
-import { outboxRow, signalRow } from '@reeve/sdk/outbox';
+import { eventRow, outboxRow, signalRow } from '@reeve/sdk/outbox';
 import { newTaskId as makeTaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, startFaultProxy } from '@reeve/testkit';
 import { largePayload, run, succeed } from '../e2e/backup/site.ts';
@@ -39,6 +39,12 @@ describeWith(
       inbox,
       echo: (payload: unknown) => payload,
       note: (payload: unknown) => void order.push(payload),
+      ledger: handler({
+        on: 'paid',
+        defaults: { queue: 'narrow', keys: ['serial:ledger'] },
+        run: (n) => void order.push(n),
+      }),
+      counter: handler({ on: 'seen', run: (n) => void order.push(n) }),
     };
     const queues = ['default', 'narrow'];
     const worker = await runWorker({ connect: server.connect, handlers, queues, concurrency: 50, signals: [] });
@@ -277,6 +283,29 @@ describeWith(
       await resultOf(last);
       expect(order).toEqual([1, 2, 3]);
       expect(await resultOf(target)).toEqual(['a', 'b']);
+      await expectStates({});
+    });
+
+    test('emits each event row once, holds those of a full queue in order, and sets aside an unknown event', async () => {
+      await server.reeve.queues.pause('narrow');
+      await succeed(['queues', 'set', 'narrow', '--max-backlog', '1'], env);
+      await eventuallyPasses(
+        () => expect(server.reeve.submit('echo', 0, { queue: 'narrow' })).rejects.toMatchObject({ code: 'queue_full' }),
+        WAIT.deadlineMs,
+      );
+      order.length = 0;
+      await database.insert([
+        ...(await times(20, (at) => eventRow('paid', at))),
+        ...(await times(200, (at) => eventRow('seen', 'seen', { id: `${kind}-${at >> 1}` }))),
+        await eventRow('sene'),
+      ]);
+      await expectStates({ 'held:event:paid': 20, invalid: 1 });
+      await eventually(() => order.length >= 100, { what: 'the other events arrive', ...WAIT });
+      await succeed(['queues', 'set', 'narrow', '--max-backlog', 'none'], env);
+      await server.reeve.queues.resume('narrow');
+      await eventually(() => order.at(-1) === 19, { what: 'the held events arrive', ...WAIT });
+      expect(order).toEqual([...Array(100).fill('seen'), ...Array(20).keys()]);
+      await succeed(['outbox', 'discard', '--all'], env);
       await expectStates({});
     });
 

@@ -13,6 +13,7 @@ import { releaseHolds, ThrottleReader } from '@reeve/task-store';
 import { Layout, NOTICE_QUEUE } from '@reeve/tasks';
 import { SimulatedStore } from './blobs/simulated-store.ts';
 import { SHARED } from './checkers/fairness.ts';
+import { EVENT_HANDLERS } from './events/event-story.ts';
 import { createOrderHandlers } from './orders/handlers.ts';
 import { OUTBOX_HANDLERS, OUTBOX_SETTINGS } from './outbox/outbox-story.ts';
 import type { Recorder } from './recorder.ts';
@@ -270,6 +271,7 @@ export class Cluster {
         ...createLoopHandlers(this.#recorder),
         ...(this.#setup.relays > 0 && OUTBOX_HANDLERS),
         ...(this.#setup.bundles === 1 && { [BULK.handler]: createBulkHandler(this.#recorder, process) }),
+        ...(this.#setup.events === 1 && EVENT_HANDLERS),
         ...createOrderHandlers({ recorder: this.#recorder, isNew: (node.release ?? 1) > 1 }),
         ...createOutageHandlers(this.#recorder),
         caller: createCallerHandler(this.#recorder),

@@ -49,3 +49,9 @@ test('relays that crash and freeze submit each committed row once', () => {
   expect(describeFailures(runs)).toEqual([]);
   expect(runs).toHaveLength(3);
 });
+
+test('each emit reaches the subscribers of its moment once', () => {
+  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'events', '--seed', TEST_SEED, '--runs', 3]);
+  expect(describeFailures(runs)).toEqual([]);
+  expect(runs).toHaveLength(3);
+});

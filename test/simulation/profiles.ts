@@ -55,6 +55,8 @@ const ALL_STORIES = {
   outbox: 0,
   outage: 0,
   bundles: 0,
+  emit: 0,
+  resubscribe: 0,
   tenants: 0.1,
   schedule: 0.3,
 };
@@ -345,6 +347,18 @@ const BUNDLES_PROFILE: Profile = {
   ],
 };
 
+/** It needs a relay and subscribers, so the default seeds do not take it. */
+const EVENTS_PROFILE: Profile = {
+  durationMs: 4_000,
+  setup: { events: 1, relays: 1, workers: 2, clients: 2, slots: 10, clockSkewMs: 0 },
+  streams: [
+    { everyMs: 80, weights: { emit: 4, resubscribe: 1 }, isPrompt: true },
+    { everyMs: 150, weights: LINKS },
+    { everyMs: 600, weights: { ...EXITS, 'kill-after': 4 }, on: /^[wr]/ },
+    { everyMs: 4_000, weights: { crash: 1, 'crash-after': 2, freeze: 1 } },
+  ],
+};
+
 const ORDERS = 3;
 
 /** The faults of the profile `ledger`. A seed takes each stream or leaves it. */
@@ -372,6 +386,7 @@ export const PROFILES = {
   outbox: OUTBOX_PROFILE,
   'far-tasks': FAR_TASKS_PROFILE,
   bundles: BUNDLES_PROFILE,
+  events: EVENTS_PROFILE,
 };
 
 export type ProfileName = keyof typeof PROFILES;

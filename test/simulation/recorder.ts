@@ -51,6 +51,8 @@ export class Recorder {
   readonly outages: Outage[] = [];
   readonly bulkCalls: BulkCall[] = [];
   readonly outbox = new SimulatedTable();
+  /** The marks of the events whose emit was acknowledged. */
+  readonly emitted: string[] = [];
   /** By the id of their outermost task. */
   readonly orders = new Map<TaskId, Order>();
   /** When the operator's retries of orders by filter began and ended. */

@@ -190,6 +190,23 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['outbox-once'],
     profile: 'outbox',
   },
+  'emit-to-stale-subscribers': {
+    bug: 'an emit uses the subscribers that its process has read earlier',
+    patches: [
+      {
+        find: 'path: this.#toRevisionPath(name, revision), version: 0',
+        replace: 'path: this.#layout.event(name), version: -1',
+      },
+    ],
+    rules: ['event-subscribers'],
+    profile: 'events',
+  },
+  'emit-repeated-by-retry': {
+    bug: 'the retry of a task emits its event again',
+    patches: [remove('mark: request.mark,')],
+    rules: ['event-once'],
+    profile: 'events',
+  },
   'outbox-overtakes-held-rows': {
     bug: 'a row passes an earlier row with its serial key, which waits for a full queue',
     patches: [remove('?? this.#lanes.findPredecessor(row, this.#own)')],

@@ -25,6 +25,7 @@ import { type Evidence, listSubjects } from './checkers/swarm/subject.ts';
 import { Calm } from './checkers/swarm/timing.ts';
 import { checkTurns } from './checkers/turns.ts';
 import { Cluster, type Node } from './cluster.ts';
+import { checkEvents } from './events/check-events.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, FAULTS, LINK_FAULTS } from './faults.ts';
 import { type Call, type Commit, isHanging, type Violation } from './history.ts';
 import { checkLedger } from './orders/check-ledger.ts';
@@ -114,6 +115,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   for (const violation of checkSignalAudit(history.commits)) recorder.report(violation);
   for (const violation of checkBundles(recorder.ledger, recorder.bulkCalls)) recorder.report(violation);
   for (const violation of checkOutbox(recorder.outbox, history.commits)) recorder.report(violation);
+  for (const violation of checkEvents(recorder.emitted, history.commits)) recorder.report(violation);
   noteOutcomes(recorder);
   for (const violation of checkLedger(recorder.provider.ledger)) recorder.report(violation);
   for (const violation of checkNotices(history.commits)) recorder.report(violation);

@@ -10,6 +10,8 @@ export const DEFAULT_SETUP = {
   relays: 0,
   /** 1: the workers have a batch handler. */
   bundles: 0,
+  /** 1: the workers subscribe to an event. */
+  events: 0,
   /** The concurrency of each worker. */
   slots: 10,
   /** How many finished tasks the primary keeps. */

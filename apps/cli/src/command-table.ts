@@ -56,6 +56,7 @@ export const groups: readonly Group[] = [
       { names: ['workflows'], load: async () => (await import('./commands/workflows/command.ts')).addWorkflows },
       { names: ['queues'], load: async () => (await import('./commands/tasks/queues-command.ts')).addTaskQueues },
       { names: ['handlers'], load: async () => (await import('./commands/tasks/handlers-command.ts')).addHandlers },
+      { names: ['events'], load: async () => (await import('./commands/tasks/events-command.ts')).addEvents },
       { names: ['weights'], load: async () => (await import('./commands/tasks/weights-command.ts')).addWeights },
       { names: ['keys'], load: async () => (await import('./commands/tasks/keys-command.ts')).addKeys },
       { names: ['breakers'], load: async () => (await import('./commands/tasks/breakers-command.ts')).addBreakers },

@@ -38,6 +38,8 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   coordinator_full: EXIT_CODES.refused,
   task_unknown: EXIT_CODES.notFound,
   schedule_unknown: EXIT_CODES.notFound,
+  event_unknown: EXIT_CODES.notFound,
+  subscription_offered: EXIT_CODES.refused,
   task_exists: EXIT_CODES.refused,
   task_duplicate: EXIT_CODES.refused,
   key_taken: EXIT_CODES.refused,

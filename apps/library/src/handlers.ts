@@ -5,6 +5,7 @@ export {
   DoNotRetry,
   defineWorker,
   durableHandler,
+  event,
   handler,
   RetryAfter,
   StepFailedError,

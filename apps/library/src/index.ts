@@ -7,6 +7,7 @@ export {
   DoNotRetry,
   defineWorker,
   durableHandler,
+  event,
   handler,
   newTaskId,
   Reeve,

@@ -7,7 +7,7 @@ export type {
   ReleaseSeverity,
 } from '@reeve/execution/release-report';
 export { type CheckReleaseOptions, checkRelease } from './testing/check-release.ts';
-export type { SubmittedChild } from './testing/child-answers.ts';
+export type { EmittedEvent, SubmittedChild } from './testing/child-answers.ts';
 export type {
   CrashTestOptions,
   DurableRun,

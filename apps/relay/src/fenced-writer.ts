@@ -9,9 +9,9 @@ import { encodeReceipt, type OutboxPlace, type ReceiptEntry, toTaskId } from './
 
 /**
  * The write that submits a row: the creation of its task, or a signal to a task. Plain `signal` is for a submit with a
- * signal, whose task is not known in advance.
+ * signal, whose task is not known in advance. An emit is known by the path of its own receipt.
  */
-export type Effect = `task:${TaskId}` | `signal:${TaskId}` | 'signal';
+export type Effect = `task:${TaskId}` | `signal:${TaskId}` | 'signal' | `emit:${string}`;
 
 /**
  * The client of one term. It adds the check of the epoch to each transaction, and a receipt to each that submits rows, so the
@@ -63,6 +63,8 @@ export class FencedWriter {
   #takeEntries(parts: readonly TransactionPart[]): ReadonlyMap<string, ReceiptEntry> {
     const entries = new Map<string, ReceiptEntry>();
     const { layout } = this.#place;
+    const emits = parts.filter(({ path }) => layout.isEmitReceipt(path));
+    if (emits.length > 0) return this.#takeEmits(emits);
     // A submit with a signal either creates its task or signals another, and writes one audit entry in both cases.
     const isSignalSubmit = this.#expected.has('signal');
     for (const part of parts) {
@@ -81,6 +83,17 @@ export class FencedWriter {
         const joined = isSignalSubmit && taskId !== toTaskId(row.id) ? taskId : undefined;
         entries.set(effect, { seq: row.seq, id: row.id, joined });
       }
+    }
+    return entries;
+  }
+
+  #takeEmits(receipts: readonly TransactionPart[]): ReadonlyMap<string, ReceiptEntry> {
+    const entries = new Map<string, ReceiptEntry>();
+    for (const effect of receipts.map(({ path }) => `emit:${path}`)) {
+      const row = this.#expected.get(effect);
+      this.#expected.delete(effect);
+      if (row === undefined) this.#break('A failed emit has continued to write');
+      else entries.set(effect, { seq: row.seq, id: row.id });
     }
     return entries;
   }

@@ -8,6 +8,8 @@ export const CAPACITY_LANE = 'capacity';
 export const BLOBS_LANE = 'blobs';
 
 export const toQueueLane = (queue: string): string => `queue:${queue}`;
+/** The queue of one of its subscribers is full. */
+export const toEventLane = (event: string): string => `event:${event}`;
 export const toSignalsLane = (taskId: TaskId): string => `signals:${taskId}`;
 
 const RETRY_MS = 1_000;

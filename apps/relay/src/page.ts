@@ -1,5 +1,5 @@
 import { codeOf, messageOf, withoutPasswords } from '@reeve/base';
-import { BLOBS_LANE, CAPACITY_LANE, type Lanes, toQueueLane, toSignalsLane } from './lanes.ts';
+import { BLOBS_LANE, CAPACITY_LANE, type Lanes, toEventLane, toQueueLane, toSignalsLane } from './lanes.ts';
 import { HELD, INVALID, type RowChange } from './outbox-table.ts';
 import type { Row } from './parse-row.ts';
 
@@ -133,6 +133,7 @@ function toBatchKind(row: Row): string {
  */
 function listExclusive(row: Row): readonly string[] {
   if (row.kind === 'signal') return [];
+  if (row.kind === 'emit') return [`${row.request.event} ${row.request.id}`];
   const { taskId, spec } = row.task;
   return spec.unique === undefined || spec.keys === undefined ? [taskId] : [taskId, spec.unique.hash];
 }
@@ -143,6 +144,7 @@ function findLane(error: unknown, row: Row): string | undefined {
   if (code === 'blob_store_unavailable') return BLOBS_LANE;
   if (code === 'namespace_full' || code === 'coordinator_full' || readFacts(error).reason === 'quota_exceeded')
     return CAPACITY_LANE;
+  if (row.kind === 'emit') return code === 'queue_full' ? toEventLane(row.request.event) : undefined;
   if (code === 'queue_full' && row.kind !== 'signal') return toQueueLane(row.task.spec.queue);
   if (code === 'signals_full') return toSignalsLane(row.kind === 'signal' ? row.target : row.task.taskId);
   return undefined;

@@ -1,6 +1,9 @@
 import { isRecord, readJson } from '@reeve/base';
 import type { SignalOptions, SubmitSignal, TaskRequest } from '@reeve/sdk';
 import {
+  buildCommonSpec,
+  EMIT_OPTIONS,
+  type EmitRequest,
   invalid,
   OPTION_NAMES,
   type PreparedTask,
@@ -24,7 +27,7 @@ import {
   type TraceContext,
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
-import { BLOBS_LANE, CAPACITY_LANE, type Ordered, toQueueLane, toSignalsLane } from './lanes.ts';
+import { BLOBS_LANE, CAPACITY_LANE, type Ordered, toEventLane, toQueueLane, toSignalsLane } from './lanes.ts';
 import type { RowKey, StoredRow } from './outbox-table.ts';
 import { toTaskId } from './receipts.ts';
 
@@ -38,6 +41,7 @@ const TASK_FIELDS: readonly string[] = [
   ...['v', 'by', 'signal', 'traceparent', 'tracestate'],
 ];
 const SIGNAL_FIELDS = ['name', 'payload', 'id', 'by'];
+const EMIT_FIELDS = ['v', 'event', 'payload', ...EMIT_OPTIONS, 'by', 'traceparent', 'tracestate'];
 
 export interface TaskRow extends RowKey, Ordered {
   /** `signal_submit`: the submit carries a signal. */
@@ -53,7 +57,15 @@ export interface SignalRow extends RowKey, Ordered {
   readonly options: SignalOptions;
 }
 
-export type Row = TaskRow | SignalRow;
+export interface EmitRow extends RowKey, Ordered {
+  readonly kind: 'emit';
+  /** It always has an id. */
+  readonly request: EmitRequest;
+  readonly by: string | undefined;
+  readonly trace: TraceContext | undefined;
+}
+
+export type Row = TaskRow | SignalRow | EmitRow;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -69,6 +81,7 @@ export function parseRow(stored: StoredRow, { commands }: { readonly commands: b
   if ((fields.v ?? OUTBOX_ROW_VERSION) !== OUTBOX_ROW_VERSION)
     throw invalid(`This relay reads version ${OUTBOX_ROW_VERSION} of the request; got ${quoteValue(fields.v)}.`);
   if ('task' in fields) return parseSignalRow(stored, id, fields);
+  if ((fields.event ?? undefined) !== undefined) return parseEmitRow(stored, id, fields);
   if (!commands) refuseCommands(fields);
   return parseTaskRow(stored, id, fields);
 }
@@ -96,7 +109,7 @@ function refuseCommands(fields: Fields): void {
 function parseTaskRow(stored: StoredRow, id: TaskId, fields: Fields): TaskRow {
   const { v: _, by, signal, traceparent, tracestate, ...given } = readFields(fields, TASK_FIELDS);
   if ('handler' in given === ('argv' in given || 'shell' in given))
-    throw invalid('The request needs exactly one of "handler", "argv" or "shell", and "task".');
+    throw invalid('The request needs exactly one of "handler", "argv" or "shell", "event", and "task".');
   if ((given.id ?? id) !== id) throw invalid('The "id" in the request differs from that of the row.', 'Remove it.');
   const request: Record<string, unknown> = resolveOptions(given);
   request.id = id;
@@ -133,6 +146,24 @@ function parseSignalRow(stored: StoredRow, rowId: TaskId, fields: Fields): Signa
     options: { id, ...parseWait(given.wait), ...shortText(given.by as string | undefined, 'by') },
     keys: [target],
     gates: [toSignalsLane(target), ...(stored.bytes > LARGE_BYTES ? [BLOBS_LANE] : [])],
+  };
+}
+
+function parseEmitRow(stored: StoredRow, rowId: TaskId, fields: Fields): EmitRow {
+  const { v: _, by, traceparent, tracestate, ...given } = readFields(fields, EMIT_FIELDS);
+  const request = given as unknown as EmitRequest;
+  buildCommonSpec(request);
+  const lane = toEventLane(request.event);
+  return {
+    kind: 'emit',
+    seq: stored.seq,
+    id: stored.id,
+    // Like the id of a task's row, it prevents a repetition for as long as the first task is stored.
+    request: request.id === undefined ? { ...request, id: rowId, idFor: 0 } : request,
+    by: shortText(by as string | undefined, 'by').by,
+    trace: parseTrace(traceparent, tracestate),
+    keys: [lane],
+    gates: [CAPACITY_LANE, lane, ...(stored.bytes > LARGE_BYTES ? [BLOBS_LANE] : [])],
   };
 }
 

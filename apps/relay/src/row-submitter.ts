@@ -1,12 +1,20 @@
 import { codeOf } from '@reeve/base';
 import { newTaskId } from '@reeve/sdk';
-import { FinalStatuses, LargeValues, ReconnectingClient, SubmittedTask, Submitter } from '@reeve/sdk/relaying';
+import {
+  Emitter,
+  FinalStatuses,
+  LargeValues,
+  ReconnectingClient,
+  SubmittedTask,
+  Submitter,
+  toReceiptPath,
+} from '@reeve/sdk/relaying';
 import { existAll, readOutboxJoins } from '@reeve/task-store';
-import type { Layout, TaskId } from '@reeve/tasks';
+import { isSerialKey, type Layout, type TaskId } from '@reeve/tasks';
 import type { FencedWriter } from './fenced-writer.ts';
 import { OutboxError } from './outbox-error.ts';
 import { type Refusal, readFacts } from './page.ts';
-import type { Row, SignalRow, TaskRow } from './parse-row.ts';
+import type { EmitRow, Row, SignalRow, TaskRow } from './parse-row.ts';
 import { toTaskId } from './receipts.ts';
 
 /** The deadline of each request to Reeve. */
@@ -32,6 +40,7 @@ export class RowSubmitter {
   readonly #layout: Layout;
   readonly #connection: ReconnectingClient;
   readonly #submitter: Submitter;
+  readonly #emitter: Emitter;
   readonly #finalStatuses: FinalStatuses;
 
   constructor(writer: FencedWriter, { layout, connect, tls }: SubmitTarget) {
@@ -47,14 +56,13 @@ export class RowSubmitter {
       ...REQUEST,
     });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
+    this.#emitter = new Emitter(this.#connection, layout);
     this.#finalStatuses = new FinalStatuses(this.#connection, layout);
   }
 
   /** Gives each row of a run a receipt, unless it or an earlier one is refused. Rejects if the term has to end. */
   async submit(run: readonly Row[]): Promise<readonly Refusal[]> {
-    const refusals = await (run[0]?.kind === 'signal'
-      ? this.#sendSignals(run as readonly SignalRow[])
-      : this.#submitTasks(run as readonly TaskRow[]));
+    const refusals = await this.#send(run);
     await this.#writer.drain();
     const outage = refusals.find(({ error }) => OUTAGES.has(codeOf(error)) || OUTAGES.has(readFacts(error).reason));
     if (outage !== undefined) throw outage.error;
@@ -74,6 +82,43 @@ export class RowSubmitter {
 
   close(): Promise<void> {
     return this.#connection.close();
+  }
+
+  #send(run: readonly Row[]): Promise<readonly Refusal[]> {
+    if (run[0]?.kind === 'signal') return this.#sendSignals(run as readonly SignalRow[]);
+    return run[0]?.kind === 'emit'
+      ? this.#emitAll(run as readonly EmitRow[])
+      : this.#submitTasks(run as readonly TaskRow[]);
+  }
+
+  async #emitAll(rows: readonly EmitRow[]): Promise<readonly Refusal[]> {
+    const duplicates: EmitRow[] = [];
+    const emit = async (row: EmitRow): Promise<readonly Refusal[]> => {
+      this.#writer.expect(`emit:${toReceiptPath(this.#layout, row.request)}`, row);
+      try {
+        await this.#emitter.emit(row.request, { by: row.by, trace: row.trace });
+        if (!this.#writer.receipted.has(row.seq)) duplicates.push(row);
+        return [];
+      } catch (error) {
+        return [{ rows: [row], error }];
+      }
+    };
+    const emitEach = async ([event, own]: readonly [string, readonly EmitRow[]]) => {
+      // Each emit reports an error again.
+      const targets = own.length === 1 ? [] : await this.#emitter.listTargets(event).catch(() => undefined);
+      if (targets?.every(({ keys }) => !keys.some(isSerialKey))) return (await Promise.all(own.map(emit))).flat();
+      for (const row of own) {
+        const refusals = await emit(row);
+        if (refusals.length > 0) return refusals;
+      }
+      return [];
+    };
+    const refusals = await Promise.all([...Map.groupBy(rows, ({ request }) => request.event)].map(emitEach));
+    await this.#writer.record(
+      duplicates.map(({ seq, id }) => ({ seq, id })),
+      REQUEST,
+    );
+    return refusals.flat();
   }
 
   async #submitTasks(rows: readonly TaskRow[]): Promise<readonly Refusal[]> {

@@ -61,6 +61,8 @@ async function createTarget(queue: string): Promise<Target> {
 beforeAll(async () => {
   const handlers = {
     pay: handler({ sensitive: ['card'], run: (_: { readonly card: string }) => {} }),
+    bill: handler({ on: 'billing', defaults: { queue: 'billing' }, run: () => {} }),
+    send: handler({ on: 'mail', defaults: { queue: 'mail' }, run: () => {} }),
     broken: () => Promise.reject(new TypeError('broken')),
   };
   const cluster = await startReeve({ handlers, queues: ['billing', 'mail'], onError: () => {} });

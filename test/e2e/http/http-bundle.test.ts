@@ -6,9 +6,9 @@ import ts from 'typescript-5';
 
 const built = (name: string) => fileURLToPath(new URL(`../../../dist/${name}`, import.meta.url));
 
-test('reeve/http has at most 22 KB gzipped, and uses nothing of Node', () => {
+test('reeve/http has at most 23 KB gzipped, and uses nothing of Node', () => {
   const code = readFileSync(built('http.js'), 'utf8');
-  expect(gzipSync(code).length).toBeLessThanOrEqual(22 * 1024);
+  expect(gzipSync(code).length).toBeLessThanOrEqual(23 * 1024);
   // The codec has a tag "Buffer", which it reads with that global only where it exists.
   expect(code.match(/\bimport\s*[({"*]|\brequire\(|(?<![."])\bBuffer\b|\bsetImmediate\b/)).toBeNull();
 });

@@ -56,6 +56,15 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
 /** A finished workflow that submitted no tasks. */
 export const WORKFLOW = '01900000-0000-7000-8000-0000000000f1';
 
+const SUBSCRIBER = {
+  handler: 'nothing',
+  options: { queue: 'nobody' },
+  sensitive: [],
+  workerId: 'gone',
+  since: 0,
+  offeredAt: 4e12,
+};
+
 /** Setup commands that an operator runs. A line with `{role}` runs once per role. */
 export const PREPARATIONS: readonly string[] = [
   'submit --wait --tag kind=spare -- true',
@@ -85,6 +94,10 @@ export const PREPARATIONS: readonly string[] = [
   'znode create /reeve/consoles/known {"url":"http://127.0.0.1:1","host":"somewhere"} --parents',
   'znode create /reeve/outboxes/old-{role} {"v":1,"outboxId":"old"}',
   ...['report', 'failure', 'receipts'].map((child) => `znode create /reeve/outboxes/old-{role}/${child}`),
+  ...['known', 'call-{role}', 'command-{role}'].flatMap((event) => [
+    `znode create /reeve/events/${event} ${JSON.stringify({ v: 1, revision: 'first', subscribers: [SUBSCRIBER] })}`,
+    `znode create /reeve/events/${event}/first`,
+  ]),
   'znode create /reeve/history',
   'znode create /reeve/backups {"v":1,"schedule":{"everyMs":3600000,"since":0}}',
   'znode create /reeve/blobs {"tree":"000000000000","bytes":0}',
@@ -171,6 +184,9 @@ const TASKS: readonly CommandRow[] = [
   ['handlers unmask', 'o', 'charge pin'],
   ['handlers pause', 'o', 'nothing'],
   ['handlers resume', 'o', 'nothing'],
+  ['events list', ALL],
+  ['events emit', 'smo', 'known --id {role}'],
+  ['events unsubscribe', 'wo', 'command-{role} nothing'],
   ['weights list', ALL],
   ['weights shares', ALL],
   ['weights set', 'o', 'acme 3'],

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
 import { runWorker } from '@reeve/library';
-import { durableHandler, type Reeve } from '@reeve/sdk';
+import { durableHandler, handler, type Reeve } from '@reeve/sdk';
 import { getSession, withSender } from '@reeve/sdk/following';
 import { AuditLogStore } from '@reeve/task-store/audit';
 import { atTestEnd, eventually, startProcess } from '@reeve/testkit';
@@ -125,6 +125,18 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
     },
     TEST_MS,
   );
+
+  test('a worker subscribes with only its own role', async () => {
+    const handlers = { heard: handler({ on: 'told', run: (payload) => payload }) };
+    const worker = await runWorker({ connect: stage.address, auth: authInfo('worker'), handlers, signals: [] });
+    atTestEnd(() => worker.drain());
+    const { tasks } = await submitter().emit('told', 7);
+    expect(
+      await submitter()
+        .task(tasks[0]?.taskId ?? '')
+        .result(),
+    ).toBe(7);
+  });
 
   test('runWorker() without any role names the worker role', async () => {
     const options = { connect: stage.address, handlers: { nothing() {} }, signals: [] };

@@ -16,6 +16,8 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
   // `checkLoops`, `checkConversations`, `checkOutbox` and `checkBundles` check the tasks of their own stories.
   const isLoop = (task: Task) =>
     ['loop', 'inbox', 'relayed', 'relayed-inbox', 'bulk'].includes(readHandler(task) ?? '');
+  // `checkEvents` checks emits.
+  const isOfEvent = (task: Task) => /^(heard-|announce)/.test(readHandler(task) ?? '');
   // `checkLedger` judges orders.
   const isOrder = (task: Task | undefined) => task?.spec.tags?.order !== undefined;
   // `checkSwarm` checks the generated tasks, and `checkPins` those of releases.
@@ -26,6 +28,7 @@ export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' 
         task.spec.queue !== NOTICE_QUEUE &&
         !isReleaseTask(task) &&
         !isLoop(task) &&
+        !isOfEvent(task) &&
         !isOrder(task),
     ),
   );

@@ -17,7 +17,8 @@ export function* checkOutbox({ rows }: SimulatedTable, commits: readonly Commit[
     path.startsWith('/reeve/signals/') ? (data as { payload?: unknown } | undefined)?.payload : TASK.exec(path)?.[1],
   );
   const toMark = ({ id, request, kind }: InsertedRow) => (kind === 'signal' ? JSON.parse(request).signal.payload : id);
-  for (const row of rows) {
+  // `checkEvents` checks the others.
+  for (const row of rows.filter(({ kind }) => kind !== 'emit')) {
     const [taskId, mark] = [row.id, toMark(row)];
     const joined = row.kind === 'joins' ? joins.filter(([seq]) => seq === row.seq).length : 0;
     const effects = marks.filter((other) => other === mark).length + joined;

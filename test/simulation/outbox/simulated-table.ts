@@ -18,7 +18,7 @@ export interface InsertedRow {
   readonly request: string;
   readonly transaction: object;
   /** `joins`: it may join another task. */
-  readonly kind: 'task' | 'joins' | 'signal' | 'invalid';
+  readonly kind: 'task' | 'joins' | 'signal' | 'emit' | 'invalid';
   readonly serialKey: string | undefined;
   /** The rows that had been committed when it was inserted have a lower `committed` than this. */
   readonly inserted: number;

@@ -1,6 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import { newTaskId, type SubmitHandlerOptions } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
+import { emitStory, resubscribeStory } from '../events/event-story.ts';
 import type { Payload } from '../history.ts';
 import { outboxStory } from '../outbox/outbox-story.ts';
 import { LIMITS } from '../settings.ts';
@@ -271,6 +272,8 @@ export const STORIES = {
 
   outage: outageStory,
   bundles: bundlesStory,
+  emit: emitStory,
+  resubscribe: resubscribeStory,
 } as const;
 
 export type StoryName = keyof typeof STORIES;

@@ -73,6 +73,11 @@ export const AUDITED_COMMANDS: ReadonlyMap<string, AuditedCommand> = new Map(
     'handlers pause': { action: 'handler.pause', kind: 'handler', options: ['reason'] },
     'handlers resume': { action: 'handler.resume', kind: 'handler' },
     'handlers set': { action: 'handler.update', kind: 'handler', options: ['maxFailureRate', ...RATE] },
+    'events unsubscribe': {
+      action: 'subscription.remove',
+      kind: 'handler',
+      describe: ([event, handler]) => ({ names: [handler as string], about: { event } }),
+    },
     'weights set': { action: 'weight.set', kind: 'tenant', describe: ([, weight]) => ({ about: { weight } }) },
     'weights remove': { action: 'weight.remove', kind: 'tenant' },
     'keys set': { action: 'limit.set', kind: 'limit', options: ['limit', ...RATE] },

@@ -17,12 +17,13 @@ interface StoredStep {
 
 /** Lists what a task requires of its worker. For shards or a broadcast, lists how each part runs. */
 export function listDemands(
-  spec: Pick<TaskSpec, 'work' | 'on' | 'memoryMb' | 'needs' | 'pinnedTo'>,
+  spec: Pick<TaskSpec, 'work' | 'on' | 'memoryMb' | 'needs' | 'pinnedTo' | 'event'>,
 ): readonly Detail[] {
   const { work } = spec;
   const kind = findFanOutKind(work);
   if (work.kind !== 'handler' || kind === undefined)
     return [
+      ['event', spec.event],
       ['pinned to', spec.pinnedTo],
       ['requires', formatRequirements(spec)],
       ['needs', spec.needs && formatResources(spec.needs)],

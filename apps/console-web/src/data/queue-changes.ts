@@ -6,7 +6,8 @@ import { Store } from './store.ts';
 /** The last change and how to undo it. */
 export interface LastChange {
   readonly text: string;
-  readonly undo: () => Promise<unknown>;
+  /** Absent if the change cannot be undone. */
+  readonly undo?: () => Promise<unknown>;
 }
 
 export const lastChange = new Store<LastChange | undefined>(undefined);

@@ -5,6 +5,7 @@ import { buildSummaryColumns, NO_TASKS } from '../components/charts/statistics-t
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { HandlerStatus } from '../components/panels/paused-handlers.tsx';
+import { Subscriptions } from '../components/panels/subscriptions.tsx';
 import { type Column, LongRows } from '../components/tables/rows.tsx';
 import { countText, workflowName } from '../components/text/format.ts';
 import { HandlerLink } from '../components/text/name-links.tsx';
@@ -42,6 +43,7 @@ export function HandlersPage() {
       ) : (
         <LongRows columns={columns} rows={rows} keyOf={({ handler }) => handler} />
       )}
+      <Subscriptions />
     </>
   );
 }

@@ -55,6 +55,7 @@ export function RunFacts({ task: { taskId, spec, status, retried } }: { readonly
             ['Resources', listPairs(spec.needs)],
             ['Memory', memoryMb && `${numberText(memoryMb)} MiB`],
             ['Shard', shard && `Index ${shard.index} of ${shard.count}`],
+            ['Event', spec.event],
             ['Schedule', schedule && <ScheduleLink key="s" name={schedule.name} />],
             ['Submitted by', spec.by],
             ['Host', status?.host],

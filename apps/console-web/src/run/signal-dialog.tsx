@@ -2,7 +2,8 @@ import type { OpenWait } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { shellWord } from '../components/dialogs/shell-word.ts';
-import { post, RequestError } from '../data/api.ts';
+import { post } from '../data/api.ts';
+import { parsePayload } from '../data/parse-payload.ts';
 
 interface Props {
   readonly taskId: string;
@@ -86,13 +87,4 @@ export function SignalDialog({ taskId, waits: current, onSent, onClose }: Props)
       </label>
     </FormDialog>
   );
-}
-
-function parsePayload(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    const detail = `The payload is not valid JSON: ${(error as Error).message}. Example: {"by": "ada"}`;
-    throw new RequestError({ code: 'invalid_argument', detail });
-  }
 }

@@ -29,6 +29,8 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   not_found: 404,
   task_unknown: 404,
   schedule_unknown: 404,
+  event_unknown: 404,
+  subscription_offered: 409,
   token_unknown: 404,
   namespace_unknown: 404,
   method_not_allowed: 405,

@@ -7,12 +7,13 @@ import {
   readKeyLimits,
   readPausesAndLimits,
   readQueueLateness,
+  readSubscriptions,
   Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
 import { type HistoryState, HistoryStore, PermitStore, readBackupRecord, readOutboxes } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
-import type { BackupRecord, FailingHandler, OutboxState, TaskId } from '@reeve/tasks';
+import type { BackupRecord, EventSubscription, FailingHandler, OutboxState, TaskId } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { readConsoleCertificates } from '../ensemble/console-certificates.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
@@ -32,6 +33,7 @@ export interface ClusterMembership extends PausesAndLimits {
   readonly throttles: Throttles;
   readonly backups?: BackupRecord;
   readonly outboxes?: readonly OutboxState[];
+  readonly subscriptions?: readonly EventSubscription[];
   /** Absent if the namespace has no history. */
   readonly history?: HistoryState | undefined;
   readonly failingHandlers?: readonly FailingHandler[];
@@ -84,10 +86,11 @@ export class ClusterCaches {
           ]);
           for (const { workerId, record } of workers)
             if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
-          const [throttles, failingHandlers, certificates] = await Promise.all([
+          const [throttles, failingHandlers, certificates, subscriptions] = await Promise.all([
             Throttles.read(client, layout, { request }),
             readFailingHandlers(client, layout, request),
             readConsoleCertificates(client, layout.root, request),
+            readSubscriptions(client, { layout, workers }, request),
           ]);
           return {
             workers,
@@ -99,6 +102,7 @@ export class ClusterCaches {
             history,
             backups,
             outboxes,
+            subscriptions,
             failingHandlers,
             certificates,
           };

@@ -1,5 +1,5 @@
 import { type FailureGroup, failuresSince, type OpenTasks, type TaskIndex } from '@reeve/task-index';
-import { listBackupProblems, listOutboxProblems } from '@reeve/tasks';
+import { describeAbandoned, isAbandonedSubscription, listBackupProblems, listOutboxProblems } from '@reeve/tasks';
 import type { Problem } from '../api/schemas/responses.ts';
 import { formatDuration } from '../api/schemas/time-input.ts';
 import type { Cached } from '../cache/cached-value.ts';
@@ -67,6 +67,7 @@ export function findProblems(sources: Sources): Problem[] {
     ...findHistoryProblems(cluster.value.history, sources.now),
     ...backupProblems(sources),
     ...outboxProblems(sources),
+    ...subscriptionProblems(sources),
     ...scheduleProblems(sources),
     ...longPauses(sources),
   ];
@@ -79,6 +80,11 @@ function backupProblems({ cluster, now }: Sources): readonly Problem[] {
 function outboxProblems({ cluster, now }: Sources): readonly Problem[] {
   const problems = (cluster.value.outboxes ?? []).flatMap((outbox) => listOutboxProblems(outbox, now));
   return problems.map((problem) => ({ ...problem, severity: 'warning' }));
+}
+
+function subscriptionProblems({ cluster, now }: Sources): readonly Problem[] {
+  const abandoned = (cluster.value.subscriptions ?? []).filter((one) => isAbandonedSubscription(one, now));
+  return abandoned.map((one) => ({ ...describeAbandoned(one), severity: 'warning', page: '/handlers' }));
 }
 
 function missingPrimary({ cluster }: Sources): readonly Problem[] {

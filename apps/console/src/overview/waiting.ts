@@ -22,7 +22,7 @@ export function explainKinds(
 }
 
 /** Builds a representative spec for a task kind. */
-function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs, pinnedTo }: TaskKind): TaskSpec {
+function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs, pinnedTo, event }: TaskKind): TaskSpec {
   return {
     ...SPEC_DEFAULTS,
     work: handler === undefined ? { kind: 'command', argv: [command] } : { kind: 'handler', handler, payload: null },
@@ -31,6 +31,7 @@ function toSampleSpec({ queue, handler, command = '', on, memoryMb, needs, pinne
     ...(memoryMb !== undefined && { memoryMb }),
     ...(needs && { needs }),
     ...(pinnedTo !== undefined && { pinnedTo }),
+    ...(event !== undefined && { event }),
     submittedAt: 0,
   };
 }

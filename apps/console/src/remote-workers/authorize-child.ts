@@ -4,6 +4,7 @@ import { ReeveError, type ReeveFacts, type TaskRequest } from '@reeve/sdk';
 import { ApiError, findOutageTexts } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
 import { authorizeSubmit, findForeignIds } from '../api/tasks/authorize-submit.ts';
+import { authorizeEmit } from '../api/tasks/emit-event.ts';
 import { foreignTaskError, requireQueueOfTask, requireRight } from '../auth/caller.ts';
 
 /** A child is submitted with the rights of its worker's API key, not with those of the console. */
@@ -13,7 +14,8 @@ export function toChildAuthorizer({ state, caller }: Pick<RequestContext<unknown
   const authorize: AuthorizeChild = async (child) => {
     try {
       requireRight(caller, 'submit');
-      if ('task' in child) {
+      if ('emit' in child) await authorizeEmit(context, child.emit);
+      else if ('task' in child) {
         await authorizeSubmit(context, child.task as TaskRequest);
         if ((await findForeignIds(context, [child.task as TaskRequest])).size > 0) throw foreignTaskError(caller);
       } else if (caller.queues !== undefined) {

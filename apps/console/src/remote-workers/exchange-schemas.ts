@@ -1,5 +1,6 @@
 import { MISUSE_CODES } from '@reeve/execution/remote';
 import * as z from 'zod';
+import { emitRequest } from '../api/schemas/emit-request.ts';
 
 /** The most calls that one attempt may have open. */
 const WAITING_MAX = 10_000;
@@ -8,6 +9,8 @@ const id = z.int().min(1).describe('Numbers the calls of the attempt, from 1.');
 const name = z.unknown().describe('Identifies the call on every replay.');
 const options = z.record(z.string(), z.unknown()).optional().describe('The options of the call, as in the SDK.');
 const child = z.string().describe('From the answer to the submit.');
+
+const trace = z.strictObject({ traceparent: z.string(), tracestate: z.string().exactOptional() }).optional();
 
 const inAll = z
   .literal(true)
@@ -63,8 +66,15 @@ const call = z
       nth: z.int().min(1).optional().describe("Identifies a plain handler's child that has no key."),
       detach: z.boolean().optional(),
       repeatable: z.boolean().optional(),
-      trace: z.strictObject({ traceparent: z.string(), tracestate: z.string().exactOptional() }).optional(),
+      trace,
       ...work,
+    }),
+    z.strictObject({
+      id,
+      do: z.literal('emit'),
+      emit: emitRequest,
+      key: z.string().optional().describe('Tells apart the emits of one event within the task.'),
+      trace,
     }),
     z.strictObject({ id, do: z.enum(['result', 'finished']), child }),
     z.strictObject({

@@ -1,8 +1,8 @@
 import { messageOf } from '@reeve/base';
 import { findBatchProblem, type RunOptionsByHandler } from '@reeve/execution/remote';
 import type { HandlerDefaults } from '@reeve/sdk';
-import { pickStartOptions, toAttemptOptions } from '@reeve/sdk/in-handler';
-import { toDeclaredOptions } from '@reeve/sdk/requests';
+import { checkSubscriber, pickStartOptions, requireEventName, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { buildSpec, toDeclaredOptions } from '@reeve/sdk/requests';
 import { type Declarations, FALLBACK_HANDLER, findPathProblem, RELEASE_LABEL } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { Registration } from './turn-schemas.ts';
@@ -33,6 +33,16 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
   }
   for (const [name, sensitive] of Object.entries(toDeclarations(registration)))
     options.set(name, { ...options.get(name), sensitive });
+  for (const [name, event] of Object.entries(registration.subscribed ?? {})) {
+    if (!handlers.includes(name))
+      throw new ApiError(
+        { code: 'invalid_argument' },
+        `The subscriber "${name.slice(0, 200)}" is not listed in "handlers".`,
+      );
+    checkSubscriber(name, options.get(name) ?? {});
+    buildSpec({ ...options.get(name)?.start, handler: name }, 0);
+    options.set(name, { ...options.get(name), event: requireEventName(event) });
+  }
   return Object.fromEntries(options);
 }
 

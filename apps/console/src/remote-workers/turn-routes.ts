@@ -2,7 +2,7 @@ import { findMalformedTag } from '@reeve/base/values';
 import { ReeveError } from '@reeve/sdk';
 import { scopedKey } from '../api/idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../api/route.ts';
-import { rejectReservedQueue, requireQueue } from '../auth/caller.ts';
+import { rejectReservedQueue, requireAllQueues, requireQueue } from '../auth/caller.ts';
 import { toChildAuthorizer } from './authorize-child.ts';
 import { parsePollBody } from './poll-body.ts';
 import * as schemas from './turn-schemas.ts';
@@ -34,6 +34,9 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
         rejectReservedQueue(queue);
         requireQueue(caller, queue);
       }
+      // A subscriber receives the payloads of producers in any queue.
+      if (Object.keys(body.subscribed ?? {}).length > 0) requireAllQueues(caller);
+      for (const name in body.subscribed) rejectReservedQueue(body.defaults?.[name]?.queue ?? '');
       const register = () => state.turnWorkers.register(body);
       const key = scopedKey(context);
       if (key === undefined) return register();

@@ -60,6 +60,10 @@ export const registration = z
       )
       .optional()
       .describe('The batch handlers by name.'),
+    subscribed: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe('The event of each handler that subscribes to one. Requires the right to work in all queues.'),
     slots: z
       .int()
       .min(1)

@@ -5,7 +5,7 @@ import { codeOf, fallBackOn, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep, timeoutSignal } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, type SessionKey } from '@reeve/client';
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
-import { HostingBudget, tryRecordStop } from '@reeve/execution/remote';
+import { HostingBudget, toEventOffers, tryRecordStop } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
 import { translateError } from '@reeve/sdk/connecting';
 import { isFinalBlobError, requireRoomForWorker, toWriteLimit, WorkerStore } from '@reeve/task-store';
@@ -98,6 +98,7 @@ export class TurnWorkers {
         const workerId = `${registration.name ?? toWorkerName(record.host)}-${randomBytes(5).toString('hex')}`;
         const store = new WorkerStore(client, workerId, layout);
         await store.declareSensitive(declarations);
+        await store.subscribe(toEventOffers(Object.entries(runOptions)) ?? new Map(), { isNew: true });
         await store.register(record);
         const { sessionKey: session, sessionTimeoutMs: leaseMs } = client;
         client.detach();
@@ -337,7 +338,8 @@ export class TurnWorkers {
       return await work();
     } catch (error) {
       if (TRANSIENT_CODES.has(codeOf(error) ?? '')) throw interrupted(error);
-      if (codeOf(error) === 'sensitive_refused') throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
+      if (codeOf(error) === 'sensitive_refused' || codeOf(error) === 'subscription_refused')
+        throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
       throw translateError(error, this.#options.servers, this.#options.layout.root);
     }
   }
@@ -378,6 +380,7 @@ function buildRecord(registration: Registration): WorkerRecord {
     leaseMs: _lease,
     defaults: _defaults,
     durable: _durable,
+    subscribed,
     handlers,
     memoryMb: memoryMaxMb,
     host = hostname(),
@@ -390,7 +393,7 @@ function buildRecord(registration: Registration): WorkerRecord {
   try {
     const settings = completeSettings({ connect: '', ...known, ...memory });
     const record = workerRecord(settings, { handlers, startedAt: Date.now(), phase: 'draining' });
-    return { ...record, host, pid, ...(encryption && { encryption }) };
+    return { ...record, host, pid, ...(encryption && { encryption }), ...(subscribed && { subscribed }) };
   } catch (error) {
     if (error instanceof WorkerOptionsError) throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
     throw error;

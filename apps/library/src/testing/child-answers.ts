@@ -2,10 +2,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Deferred, deferred } from '@reeve/base';
 import { decodeValue, encodeValue } from '@reeve/base/values';
 import { toTaskError } from '@reeve/execution/runtime';
-import { type ChildOptions, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
+import {
+  type ChildOptions,
+  type EmitOptions,
+  type Emitted,
+  ReeveError,
+  type TaskId,
+  type TaskReport,
+  type TaskStatus,
+} from '@reeve/sdk';
 import { childId } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import { buildSpec, checkStoredTask } from '@reeve/sdk/requests';
+import { buildCommonSpec, buildSpec, checkStoredTask } from '@reeve/sdk/requests';
 
 /** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
@@ -17,6 +25,13 @@ export interface SubmittedChild {
   readonly payload: unknown;
   /** The options of the submit, after a round trip through JSON. */
   readonly options: ChildOptions;
+}
+
+/** An event that a handler under test has emitted. */
+export interface EmittedEvent {
+  readonly event: string;
+  readonly payload: unknown;
+  readonly options: EmitOptions;
 }
 
 type Submit = Extract<ChildRequest, { do: 'submit' }>;
@@ -35,6 +50,8 @@ export class ChildAnswers {
   readonly #children = new Map<string, Child>();
   /** By child key or position, so that a retry finds the children of the previous attempt. */
   readonly #marked = new Map<string, Child>();
+  /** By event, and id or mark. */
+  readonly #emits = new Map<string, { readonly mark: string; readonly emitted: EmittedEvent }>();
 
   readonly #parent: TaskId;
   /** The statuses of the children whose mocks are running. */
@@ -93,6 +110,10 @@ export class ChildAnswers {
     }));
   }
 
+  get emitted(): readonly EmittedEvent[] {
+    return [...this.#emits.values()].map(({ emitted }) => emitted);
+  }
+
   async answer(request: ChildRequest): Promise<ChildAnswer> {
     try {
       return { kind: 'done', value: await this.#do(request) };
@@ -103,6 +124,7 @@ export class ChildAnswers {
   }
 
   async #do(request: ChildRequest): Promise<unknown> {
+    if (request.do === 'emit') return this.#emit(request);
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
     if (request.do === 'is_blocking') return false;
     if (request.do === 'read_activity') return {};
@@ -131,6 +153,15 @@ export class ChildAnswers {
     if (request.do !== 'cancel') return status;
     const { taskId } = child;
     throw new ReeveError({ code: 'task_finished', taskId, status }, `Task ${taskId} has already finished`);
+  }
+
+  /** No subscriber runs. */
+  #emit({ request, mark }: Extract<ChildRequest, { do: 'emit' }>): Emitted {
+    const { event, payload, ...options } = request;
+    buildCommonSpec(request);
+    const name = JSON.stringify([event, options.id ?? [mark]]);
+    const emitted = { event, payload: decodeValue(payload, 'payload'), options };
+    return { tasks: [], duplicate: this.#emits.getOrInsert(name, { mark, emitted }).mark !== mark };
   }
 
   #submit({ task, mark }: Submit): Child {

@@ -1,5 +1,5 @@
 import type { AsStored, Middleware, RunContext, TaskError, WorkerDefinition } from '@reeve/sdk';
-import type { ChildHandlers, SubmittedChild } from './child-answers.ts';
+import type { ChildHandlers, EmittedEvent, SubmittedChild } from './child-answers.ts';
 
 /** Options of `runHandler()`. */
 export interface RunHandlerOptions {
@@ -52,6 +52,8 @@ export interface HandlerRun<Result = unknown> {
   readonly progress: readonly { readonly fraction: number; readonly note?: string }[];
   /** The submitted child tasks, in order. A child that a retry submits again is listed once. */
   readonly children: readonly SubmittedChild[];
+  /** The events of `context.emit()`, in order and each once. Present if there are any. Their subscribers do not run. */
+  readonly emitted?: readonly EmittedEvent[];
   /** The output of `context.log` and `context.logger`. */
   readonly log: string;
   /** The chunks of each stream, without void ones. Present if the handler has streamed or published. */

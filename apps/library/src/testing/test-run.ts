@@ -132,6 +132,7 @@ export class TestRun {
       progress: this.#progress,
       log: this.#log,
       children,
+      ...(this.#children.emitted.length > 0 && { emitted: this.#children.emitted }),
       ...this.#thrown,
     };
     return state === undefined ? summary : { ...summary, saved: decodeValue(state, 'state') };

@@ -12,13 +12,14 @@ from ._durable.tries import Step, UndoStep
 from ._durations import Duration
 from ._encryption.keyring import Encryption
 from ._errors import ReeveError
+from ._events import EmitOptions, Emitted, Event
 from ._failures import DoNotRetry, RetryAfter
 from ._ids import new_task_id
 from ._json import InvalidValueError
 from ._options import Debounce, HandlerOptions, TaskOptions, Unique
 from ._producer.client import AsyncReeve, Reeve
 from ._producer.events import Chunk, Finished, Published, Reset, State, TaskEvent, Waits
-from ._producer.outbox import OutboxRow, outbox_row, signal_row
+from ._producer.outbox import OutboxRow, event_row, outbox_row, signal_row
 from ._producer.requests import Signal, TaskRequest
 from ._producer.schedule_calls import ScheduleOptions
 from ._producer.schedules import AsyncSchedules, Schedules
@@ -43,7 +44,10 @@ __all__ = [
     "DurableChild",
     "DurableContext",
     "Duration",
+    "EmitOptions",
+    "Emitted",
     "Encryption",
+    "Event",
     "Finished",
     "Handler",
     "HandlerOptions",
@@ -80,6 +84,7 @@ __all__ = [
     "Worker",
     "batch_handler",
     "durable_handler",
+    "event_row",
     "handler",
     "new_task_id",
     "outbox_row",

@@ -13,10 +13,11 @@ from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 
 from ._calls.children import AsyncChild, Child, ChildCalls
-from ._calls.wire import to_submit
+from ._calls.wire import to_emit, to_submit
 from ._definitions import Handler
 from ._encryption.cipher import limit_plaintext
 from ._errors import ReeveError, invalid_argument
+from ._events import EmitOptions, Emitted, Event, to_emitted
 from ._options import TaskOptions
 from ._values.codec import UNKNOWN_TYPE, decode
 from ._worker.link import StopReason
@@ -301,6 +302,54 @@ class Context(PlainContext):
         call, result_type = to_submit(handler, payload, child_key, options)
         children = self._open_children()
         return Child(children, children.call(children.number(call)), result_type)
+
+    @overload
+    def emit(
+        self, event: Event[P], payload: P, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Coroutine[Any, Any, Emitted]: ...
+    @overload
+    def emit(
+        self, event: Event[None] | str, payload: None = None, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Coroutine[Any, Any, Emitted]: ...
+    @overload
+    def emit(
+        self, event: str, payload: object, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Coroutine[Any, Any, Emitted]: ...
+    def emit(
+        self, event: Event[Any] | str, payload: object = None, *, key: str | None = None, **options: Any
+    ) -> Coroutine[Any, Any, Emitted]:
+        """Emits an event from an `async def` handler, once for this task and `key`, however often it is retried."""
+        if not _is_on_event_loop():
+            raise invalid_argument("emit() has to be awaited.", "In a `def` handler, call emit_blocking().")
+        call, calls = to_emit(event, payload, key, options), self._open_children()
+
+        async def emit() -> Emitted:
+            with calls.claim(call):
+                return to_emitted(await calls.call_async(call))
+
+        return emit()
+
+    @overload
+    def emit_blocking(
+        self, event: Event[P], payload: P, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Emitted: ...
+    @overload
+    def emit_blocking(
+        self, event: Event[None] | str, payload: None = None, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Emitted: ...
+    @overload
+    def emit_blocking(
+        self, event: str, payload: object, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Emitted: ...
+    def emit_blocking(
+        self, event: Event[Any] | str, payload: object = None, *, key: str | None = None, **options: Any
+    ) -> Emitted:
+        """Like `emit`, for a `def` handler."""
+        if _is_on_event_loop():
+            raise invalid_argument("emit_blocking() would block the event loop.", "Write `await context.emit()`.")
+        call, calls = to_emit(event, payload, key, options), self._open_children()
+        with calls.claim(call):
+            return to_emitted(calls.call(call))
 
     def _open_children(self) -> ChildCalls:
         with _children_lock:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Coroutine, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
 from ._errors import ReeveError, invalid_argument, quote
+from ._events import Event, to_event_name
 from ._json import InvalidValueError
 from ._options import HANDLER_OPTIONS, TASK_OPTIONS, HandlerOptions, merge_defaults, to_wire_options
 from ._signature import list_parameters, read_signature, resolve_annotation
@@ -35,6 +36,7 @@ class Handler(Generic[P, R]):
         is_durable: bool,
         options: Mapping[str, object],
         is_pinned: bool = False,
+        event: Event[Any] | str | None = None,
     ) -> None:
         if not callable(function):
             raise invalid_argument(f"Expected a function; got {quote(function)}.", 'Write @handler(name="resize").')
@@ -46,8 +48,15 @@ class Handler(Generic[P, R]):
         self.is_pinned = is_pinned
         self.is_async = _is_async(function) or (is_durable and _is_async(inspect.unwrap(function)))
         """Whether it is called on the event loop. A `def` wrapper may block, whatever it wraps."""
+        if isinstance(options.get("on"), Event | str):
+            raise invalid_argument("`on` takes the labels of a worker.", "To subscribe, write @handler(event=…).")
         self.defaults: Mapping[str, Any] = to_wire_options(options, HANDLER_OPTIONS)
         """The default options, as the HTTP API spells them."""
+        self.event: str | None = None if event is None else to_event_name(event)
+        """The name of the event that it subscribes to."""
+        if isinstance(event, Event) and event.sensitive:
+            paths = [*self.defaults.get("sensitive", ()), *event.sensitive]
+            self.defaults = {**self.defaults, "sensitive": list(dict.fromkeys(paths))}
         if self.name in ("", "<lambda>"):
             raise invalid_argument("The handler has no name.", 'Pass one: handler(name="resize")(function).')
         if is_durable and not self.is_async:
@@ -125,13 +134,18 @@ def handler(function: Callable[[P], R], /) -> Handler[P, R]: ...
 @overload
 def handler(function: Callable[[], R], /) -> Handler[None, R]: ...
 @overload
-def handler(*, name: str | None = None, **defaults: Unpack[HandlerOptions]) -> HandlerDecorator: ...
-def handler(function: Any = None, /, *, name: str | None = None, **defaults: Any) -> Any:
+def handler(
+    *, name: str | None = None, event: Event[Any] | str | None = None, **defaults: Unpack[HandlerOptions]
+) -> HandlerDecorator: ...
+def handler(
+    function: Any = None, /, *, name: str | None = None, event: Event[Any] | str | None = None, **defaults: Any
+) -> Any:
     """Declares a handler: a `def` or `async def` function of `(payload, context)`, `(payload)` or nothing.
 
-    Its annotations validate the payload and the result. `name` defaults to the name of the function.
+    Its annotations validate the payload and the result. `name` defaults to the name of the function. With `event`,
+    each emit of that event creates a task for it.
     """
-    declare = functools.partial(Handler[Any, Any], name=name, is_durable=False, options=defaults)
+    declare = functools.partial(Handler[Any, Any], name=name, is_durable=False, options=defaults, event=event)
     return declare if function is None else declare(function)
 
 
@@ -139,14 +153,28 @@ def handler(function: Any = None, /, *, name: str | None = None, **defaults: Any
 def durable_handler(function: Callable[[P, DurableContext], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
 @overload
 def durable_handler(
-    *, name: str | None = None, pinned: bool = False, **defaults: Unpack[HandlerOptions]
+    *,
+    name: str | None = None,
+    pinned: bool = False,
+    event: Event[Any] | str | None = None,
+    **defaults: Unpack[HandlerOptions],
 ) -> DurableDecorator: ...
-def durable_handler(function: Any = None, /, *, name: str | None = None, pinned: bool = False, **defaults: Any) -> Any:
+def durable_handler(
+    function: Any = None,
+    /,
+    *,
+    name: str | None = None,
+    pinned: bool = False,
+    event: Event[Any] | str | None = None,
+    **defaults: Any,
+) -> Any:
     """Declares a handler whose steps are recorded, so that it resumes after a crash, a sleep or a signal.
 
     With `pinned`, a task stays on workers of the release on which it has begun.
     """
-    declare = functools.partial(Handler[Any, Any], name=name, is_durable=True, options=defaults, is_pinned=pinned)
+    declare = functools.partial(
+        Handler[Any, Any], name=name, is_durable=True, options=defaults, is_pinned=pinned, event=event
+    )
     return declare if function is None else declare(function)
 
 

@@ -21,7 +21,7 @@ export interface RankedWrite {
 /** The folders that running, cancelling and deleting tasks write to, and those that operators need. */
 const NEVER_REFUSED: ReadonlySet<string> = new Set([
   ...['assignments', 'batches', 'cancels', 'holds', 'notices', 'throttles'],
-  ...['links', 'permits', 'requests', 'sensitive'],
+  ...['links', 'permits', 'requests', 'sensitive', 'events'],
   ...[
     'blobs',
     'capacity',

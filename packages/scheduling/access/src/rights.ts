@@ -153,6 +153,9 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'outboxes/**': { submitter: 'cdw' },
     // Only operators remove a sensitive path.
     sensitive: { worker: 'c' },
+    // Workers store the subscriptions of their handlers.
+    events: { worker: 'c' },
+    'events/*': { worker: 'cdw' },
     'notify/**': {},
     ...Object.fromEntries(
       ['queues', 'locks', 'semaphores', 'barriers', 'elections'].map((folder) => [
@@ -222,7 +225,7 @@ function parseIdentity(identity: string): Acl['id'] {
 }
 
 /** Paths that users edit and masters only maintain. A denial here should suggest the operator role, never master. */
-const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts|capacity)(?:\/|$)/;
+const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts|capacity|events)(?:\/|$)/;
 /** Likewise for deletions, which a user's retry or deletion of a task makes. */
 const OPERATOR_DELETIONS =
   /^(?:tasks|statuses|retries|cancels|checkpoints|notices|holds|throttles\/breakers|steps|streams|signals|links|requests)\//;

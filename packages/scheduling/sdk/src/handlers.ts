@@ -1,4 +1,13 @@
 /** The API for handler modules. It does not import the client, so runner processes start fast. */
+
+export {
+  type Emit,
+  type EmitOptions,
+  type Emitted,
+  type EventDefinition,
+  event,
+  type TaskEmitOptions,
+} from './events/event.ts';
 export * from './handlers/batch-handler.ts';
 export type * from './handlers/durable-context.ts';
 export * from './handlers/durable-handler.ts';

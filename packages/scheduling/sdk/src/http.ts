@@ -1,6 +1,7 @@
 /** `reeve/http`: a client of the console's HTTP API for any runtime with `fetch`. Nothing that it imports may use Node. */
 export type { CallOptions } from './connection/call.ts';
 export type { EncryptionKey, EncryptionOptions } from './encryption/keyring.ts';
+export { type EmitOptions, type Emitted, type EventDefinition, event } from './events/event.ts';
 export type { HandlerInput, HandlerReference, HandlerResult } from './handlers/handler-reference.ts';
 export type { HttpOptions } from './http/console-target.ts';
 export type { FollowOptions } from './http/follow-events.ts';

@@ -12,13 +12,21 @@ export type {
   ChildRequest,
 } from './children/child-request.ts';
 export { findUnusableKey } from './encryption/decrypt.ts';
+export { type EmitRequest, encodeEmit, requireEmitKey, takeEmit } from './events/emit-request.ts';
+export { requireEventName } from './events/event.ts';
 export { type Batching, findBatching } from './handlers/batch-mark.ts';
 export { isInstance } from './handlers/classes.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export { isDurable } from './handlers/durable-mark.ts';
 export type { ChildOptions, StreamWriter, SubmitChild } from './handlers/handler.ts';
 export { checkPayload, listNewParts, NEVER_STORED } from './handlers/schema-output.ts';
-export { checkHandler, listSensitive, mergeDefaults, toAttemptOptions } from './options/handler-defaults.ts';
+export {
+  checkHandler,
+  checkSubscriber,
+  listSensitive,
+  mergeDefaults,
+  toAttemptOptions,
+} from './options/handler-defaults.ts';
 export { requireKnownOptions, takeOptions } from './options/known-options.ts';
 export { pickStartOptions, type StartOptions } from './options/start-options.ts';
 export { warnOnce } from './options/warnings.ts';

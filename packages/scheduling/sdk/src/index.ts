@@ -9,7 +9,9 @@ export type {
   ChunkEvent,
   DeviceIds,
   Devices,
+  EmittedTask,
   ErrorDetail,
+  EventSubscription,
   FailedTry,
   JournalEntry,
   NamespaceBounds,
@@ -49,6 +51,7 @@ export type {
 export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
 export type { CallOptions } from './connection/call.ts';
 export type { EncryptionKey, EncryptionOptions } from './encryption/keyring.ts';
+export type { Subscriptions } from './events/subscriptions.ts';
 export type { AsStored, NotStorable } from './handlers/as-stored.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';

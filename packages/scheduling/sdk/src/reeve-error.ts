@@ -10,6 +10,10 @@ export type ReeveErrorCode =
   | 'invalid_schedule'
   /** The schedule does not exist. */
   | 'schedule_unknown'
+  /** No handler has ever subscribed to the event. Nothing was emitted. */
+  | 'event_unknown'
+  /** The subscription cannot be removed, because a connected worker offers it. */
+  | 'subscription_offered'
   /** An argument or option is invalid. */
   | 'invalid_argument'
   /** The task does not exist. */

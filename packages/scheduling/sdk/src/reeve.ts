@@ -17,6 +17,9 @@ import { shareSession } from './connection/shared-sessions.ts';
 import type { EncryptionOptions } from './encryption/keyring.ts';
 import { openKeyring } from './encryption/node-cipher.ts';
 import { decryptPage } from './encryption/tasks.ts';
+import { ConnectionEmitter } from './events/connection-emitter.ts';
+import type { EmitOptions, Emitted, EventDefinition } from './events/event.ts';
+import { Subscriptions } from './events/subscriptions.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler, OmittedPayload } from './handlers/handler.ts';
 import type { HandlerInput, HandlerReference, HandlerResult } from './handlers/handler-reference.ts';
@@ -105,6 +108,7 @@ export class Reeve {
   readonly #connection: ReconnectingClient;
   readonly #layout: Layout;
   readonly #submitter: Submitter;
+  readonly #emitter: ConnectionEmitter;
   readonly #session: ReeveSession;
   readonly #handles: HandleContext;
   readonly #middleware: readonly SubmitMiddleware[];
@@ -114,6 +118,8 @@ export class Reeve {
   readonly queues: Queues;
   /** Manages cron and interval schedules. */
   readonly schedules: Schedules;
+  /** Lists and removes the subscriptions of handlers to events. */
+  readonly subscriptions: Subscriptions;
   /** Manages the rate limits of queues, handlers and keys. */
   readonly rates: Rates;
   /** Manages the circuit breakers of handlers and keys. */
@@ -147,6 +153,9 @@ export class Reeve {
     this.#middleware = middleware;
     this.#submitter = new Submitter(connection, layout, () => currentTask(ownTask));
     this.schedules = new Schedules(connection, layout);
+    this.subscriptions = new Subscriptions(connection, layout);
+    const caller = () => currentTask(ownTask);
+    this.#emitter = new ConnectionEmitter({ connection, layout, middleware, caller, toHandle: (id) => this.task(id) });
     this.rates = new Rates(connection, layout);
     this.breakers = new Breakers(connection, layout);
     this.keys = new Keys(connection, layout);
@@ -166,7 +175,7 @@ export class Reeve {
       layout,
       finalStatuses: new FinalStatuses(connection, layout, history),
       archive: { history, submitter: this.#submitter },
-      caller: () => currentTask(ownTask),
+      caller,
     };
     this.#submitter.onLoneWrite((taskId) => this.#handles.finalStatuses.anticipate(taskId));
   }
@@ -240,6 +249,24 @@ export class Reeve {
     await checkedName(handler, payload);
     if (isSubmitSignal(sent)) requireDurable(handler);
     return this.#submitOne(request, sent);
+  }
+
+  /**
+   * Creates one task for each subscriber of an event, all or none. Repeating an `id` creates nothing. Rejects with
+   * `event_unknown` if no handler has ever subscribed. In a handler, use `context.emit()`.
+   *
+   * @example
+   * await reeve.emit(signedUp, { email }, { id: `user-${user.id}` });
+   */
+  emit<Input>(
+    event: EventDefinition<Input, unknown>,
+    payload: NoInfer<Input>,
+    options?: EmitOptions & CallOptions,
+  ): Promise<Emitted>;
+  emit<Input>(event: EventDefinition<Input, unknown>, ...payload: OmittedPayload<NoInfer<Input>>): Promise<Emitted>;
+  emit(event: string, payload?: unknown, options?: EmitOptions & CallOptions): Promise<Emitted>;
+  emit(event: string | EventDefinition, payload?: unknown, options?: EmitOptions & CallOptions): Promise<Emitted> {
+    return this.#emitter.emit(event, payload, options);
   }
 
   /** Enqueues a task that runs a command. It uses no shell unless `options.shell` is set. */

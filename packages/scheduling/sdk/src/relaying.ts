@@ -1,6 +1,8 @@
 /** Internal API for the relay of an outbox, which submits on a session of its own. */
 export { ReconnectingClient } from './connection/reconnecting-client.ts';
 export { parseSignal, parseWait } from './durable/signals.ts';
+export { EMIT_OPTIONS, type EmitRequest } from './events/emit-request.ts';
+export { buildCommonSpec, Emitter, toReceiptPath } from './events/emitter.ts';
 export { requireKnownOptions } from './options/known-options.ts';
 export { OPTION_NAMES } from './options/option-names.ts';
 export { resolveOptions, suggestOption, WORK_FIELDS } from './options/resolve-options.ts';

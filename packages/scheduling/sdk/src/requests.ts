@@ -1,5 +1,6 @@
 /** Request validation without the rest of the SDK, which keeps CLI start-up fast. */
 
+export { buildCommonSpec } from './events/emitter.ts';
 export { toDeclaredOptions } from './options/declared-options.ts';
 export { resolveOptions } from './options/resolve-options.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';

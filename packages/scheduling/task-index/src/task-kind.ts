@@ -17,6 +17,7 @@ export function extractKind(spec: TaskSpec): TaskKind {
     ...(memoryMb !== undefined && { memoryMb }),
     ...(needs && { needs }),
     ...(pinnedTo !== undefined && { pinnedTo }),
+    ...(spec.event !== undefined && { event: spec.event }),
     ...(schedule && { schedule: schedule.name }),
     attemptsMax: retry.attemptsMax,
   };

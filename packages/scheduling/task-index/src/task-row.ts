@@ -11,7 +11,8 @@ export const STATE_NUMBERS = Object.fromEntries(STATES.map((state, number) => [s
 >;
 
 /** The attributes that many tasks share: what runs, its queue, and its worker requirements. */
-export interface TaskKind extends Pick<TaskSpec, 'queue' | 'repeat' | 'on' | 'memoryMb' | 'needs' | 'pinnedTo'> {
+export interface TaskKind
+  extends Pick<TaskSpec, 'queue' | 'repeat' | 'on' | 'memoryMb' | 'needs' | 'pinnedTo' | 'event'> {
   /** Absent for a command. */
   readonly handler?: string;
   /** The command's program. */

@@ -17,6 +17,7 @@ export * from './change-zxid.ts';
 export { findCleanUpTasks } from './clean-up-tasks.ts';
 export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export { type DefaultsResult, storeDefaults } from './defaults-writes.ts';
+export { type EventOffers, EventStore, type StoredEvent } from './event-store.ts';
 export type { KeyedChild } from './families/child-keys.ts';
 export { hasFailedEarlier, isEarlierOutcome, isResumedFor } from './families/due-children.ts';
 export { FamilyLog, hasBegun, listOwnReleases, loadWorkflows, type TaskLog } from './families/family-log.ts';
@@ -42,7 +43,15 @@ export { addBucket, listFolders, planJournalDeletes } from './journal-folders.ts
 export { JournalStore } from './journal-store.ts';
 export { planUndoneMarkers, readKeys } from './key-holders.ts';
 export { requireCurrentData, toDataRecord } from './migration/data-version.ts';
-export { countFitting, failedMultiPart, type MultiWrite, measureParts, writeMulti } from './multi-write.ts';
+export {
+  countFitting,
+  failedMultiPart,
+  ITEM_BYTES_MAX,
+  type MultiWrite,
+  measureParts,
+  writeMulti,
+  writeOne,
+} from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';
 export { OnceStore } from './once-store.ts';

@@ -83,7 +83,7 @@ export function listRequiredFolders(layout: Layout): readonly string[] {
     layout.holds,
     layout.throttles,
   ].flatMap(withBuckets);
-  return [...plain, ...filled, layout.primary];
+  return [...plain, layout.events, ...filled, layout.primary];
 }
 
 /** Namespaces are created explicitly, never by a client that still uses a deleted one. */

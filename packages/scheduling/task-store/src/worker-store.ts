@@ -32,6 +32,7 @@ import {
 } from '@reeve/tasks';
 import { toCancellation } from './cancel-requests.ts';
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
+import { type EventOffers, EventStore } from './event-store.ts';
 import { writeHolds } from './hold-store.ts';
 import { writeMulti, writeOne } from './multi-write.ts';
 import { OnceStore } from './once-store.ts';
@@ -141,6 +142,11 @@ export class WorkerStore {
   /** Records the sensitive paths of its handlers, which outlast the worker. Idempotent. @throws DeclarationError */
   declareSensitive(declarations: Declarations): Promise<void> {
     return new SensitiveStore(this.#client, this.#layout).declare(declarations);
+  }
+
+  /** Stores or renews the subscriptions of its handlers, which outlast the worker. Idempotent. @throws SubscriptionError */
+  subscribe(offers: EventOffers, { isNew }: { readonly isNew: boolean }): Promise<void> {
+    return new EventStore(this.#client, this.#layout).offer(offers, { workerId: this.workerId, isNew });
   }
 
   /** When its record was last written, on the coordinators' clock. Undefined if it is not registered. */

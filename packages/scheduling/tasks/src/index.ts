@@ -68,6 +68,7 @@ export * from './records/codec.ts';
 export * from './records/counts.ts';
 export { DECLARED_FIELDS, type DeclaredOptions } from './records/declared-fields.ts';
 export { cutText, hideTextTokens, isEncrypted } from './records/encrypted.ts';
+export * from './records/events.ts';
 export * from './records/history.ts';
 export * from './records/layout.ts';
 export * from './records/notice.ts';

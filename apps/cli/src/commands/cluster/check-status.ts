@@ -10,6 +10,7 @@ import {
 import type { Overview, Reeve } from '@reeve/sdk';
 import type { BlobProblem, HistoryState } from '@reeve/task-store';
 import type { PrimaryFailure } from '@reeve/tasks';
+import { describeAbandoned } from '@reeve/tasks/events';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { clientTls } from '../../input/tls-files.ts';
@@ -177,6 +178,7 @@ export function checkOverview(
     lostWorkers = [],
     failingHandlers = [],
     openBreakers = [],
+    abandonedSubscriptions = [],
     namespaces,
   }: Overview,
   ensemble?: EnsembleView,
@@ -208,6 +210,7 @@ export function checkOverview(
     ),
     ...failingHandlers.map(({ message }) => message),
     ...openBreakers.map(({ kind, name }) => `circuit breaker of ${kind} ${name} is open`),
+    ...abandonedSubscriptions.map((subscription) => describeAbandoned(subscription).message),
     ...blobProblems.map(({ message }) => message),
     ...(history === undefined ? [] : listHistoryProblems(history)),
     ...(missingStandby === undefined ? [] : [missingStandby]),

@@ -1,6 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
 import type { BlobProblem } from '@reeve/task-store';
+import { describeAbandoned } from '@reeve/tasks/events';
 import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import { type Command, Option } from 'commander';
 import { type Context, withReeve } from '../../context.ts';
@@ -139,6 +140,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['stranded', reasonLines(reasons.filter(isStranded), overview.counts === 'estimated' ? sampled : '')],
       ['backup', backupLines(overview, now)],
       ['outbox', outboxLines(overview)],
+      ['events', subscriptionLines(overview)],
       ['masters', String(masters)],
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],
@@ -169,6 +171,11 @@ function backupLines({ backups }: Status, now: number): string | undefined {
   const { lastSuccess: last, problems = [] } = backups ?? {};
   const success = last === undefined ? [] : [`${ago(last.at, now)} ago, by ${last.host} to ${last.destination}`];
   return [...success, ...problems.flatMap(({ message, advice }) => [message, advice])].join('\n') || undefined;
+}
+
+function subscriptionLines({ abandonedSubscriptions = [] }: Status): string | undefined {
+  const lines = abandonedSubscriptions.map(describeAbandoned).map(({ message, advice }) => `${message}\n${advice}`);
+  return truncateLines(lines, 'subscriptions');
 }
 
 function outboxLines({ outboxes = [] }: Status): string | undefined {

@@ -13,7 +13,7 @@ export function Undo() {
   const [errorText, setErrorText] = useState('');
   useEffect(() => setErrorText(''), [change]);
   const undo = () =>
-    change?.undo().then(
+    change?.undo?.().then(
       () => lastChange.set(undefined),
       (error: unknown) => setErrorText((error as Error).message),
     );
@@ -22,9 +22,11 @@ export function Undo() {
       {change && (
         <>
           {errorText || change.text}
-          <GuardedButton queues="any" onClick={() => void undo()} data-key="z" data-acts="immediately">
-            Undo
-          </GuardedButton>
+          {change.undo && (
+            <GuardedButton queues="any" onClick={() => void undo()} data-key="z" data-acts="immediately">
+              Undo
+            </GuardedButton>
+          )}
           <button type="button" class="quiet" onClick={() => lastChange.set(undefined)}>
             Close
           </button>

@@ -14,6 +14,7 @@ import { QUEUE_ROUTES } from './queues.ts';
 import { RATE_ROUTES } from './rates.ts';
 import { SCHEDULE_ROUTES } from './schedules.ts';
 import { STATISTICS_ROUTES } from './statistics.ts';
+import { SUBSCRIPTION_ROUTES } from './subscriptions.ts';
 import { TASK_STEP_ROUTES } from './task-steps.ts';
 import { TASK_STREAM_ROUTE } from './task-stream.ts';
 import { TASK_TOKEN_ROUTE } from './task-tokens.ts';
@@ -34,6 +35,7 @@ export const ROUTES: readonly ApiRoute[] = [
   ...RATE_ROUTES,
   ...BREAKER_ROUTES,
   ...HANDLER_ROUTES,
+  ...SUBSCRIPTION_ROUTES,
   ...WEIGHT_ROUTES,
   ...HOST_ROUTES,
   ...TASK_ROUTES,

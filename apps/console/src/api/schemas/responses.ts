@@ -1,5 +1,6 @@
 // Response schemas. A schema with an `id` becomes a named component of the OpenAPI document.
 
+export type { Emitted, EventSubscription } from '@reeve/sdk';
 export * from './access-responses.ts';
 export * from './cluster-responses.ts';
 export * from './problem-response.ts';

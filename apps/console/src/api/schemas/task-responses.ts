@@ -222,6 +222,7 @@ const taskSpec = z
     deadlineMs: z.int().optional().describe('Overall deadline, counted from "notBefore".'),
     shard: z.object({ index: count, count }).optional(),
     fairnessKey: z.string().optional().describe('Tenant for fair scheduling.'),
+    event: z.string().optional().describe('Event whose emit created it.'),
     pinnedTo: z.string().optional().describe('Release whose workers alone run it.'),
     tags: labels.optional(),
     sensitive: z.array(z.string()).optional().describe('The sensitive paths that it was submitted with.'),

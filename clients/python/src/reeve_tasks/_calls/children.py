@@ -17,7 +17,7 @@ from .._errors import ReeveError
 from .._http.io import wait_for
 from .._worker.link import Json
 from .._worker.run import Run, attempt_over
-from .wire import ChildHandle, to_cancel, to_error
+from .wire import ChildHandle, to_cancel, to_emit_name, to_error
 
 R = TypeVar("R")
 
@@ -30,6 +30,7 @@ class ChildCalls:
         self._lock = threading.Lock()
         self._ids, self._positions = itertools.count(1), itertools.count(1)
         self._open: dict[int, tuple[str, Future[Any]]] = {}
+        self._emit_names: set[str] = set()
         run.on_message = self._on_answer
         run.on_stop(self._fail_open)
         run.when(lambda: False).add_done_callback(lambda _: self._fail_open())
@@ -37,6 +38,21 @@ class ChildCalls:
     def number(self, submit: Json) -> Json:
         """A child without a key is identified by its position, so that a retry finds it again."""
         return submit if "childKey" in submit or "id" in submit["task"] else {**submit, "nth": next(self._positions)}
+
+    @contextlib.contextmanager
+    def claim(self, emit: Json) -> Generator[None, None, None]:
+        """Surrounds an emit. A second one with its name would pass for a repetition, and be dropped."""
+        name = to_emit_name(emit)
+        with self._lock:
+            if name in self._emit_names:
+                advice = "Give each emit of an event its own `key`."
+                raise ReeveError("invalid_task", f'The task has made the call "{name}" already.', advice=advice)
+            self._emit_names.add(name)
+        try:
+            yield
+        except ReeveError:
+            self._emit_names.discard(name)
+            raise
 
     def call(self, call: Json, timeout: Duration | None = None) -> Any:
         seconds = None if timeout is None else to_seconds(timeout, "timeout")

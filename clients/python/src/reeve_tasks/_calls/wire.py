@@ -8,6 +8,7 @@ from typing import Any
 
 from .._definitions import Handler, find_result_type, to_task_fields
 from .._errors import ReeveError, quote
+from .._events import Event, require_emit_key, to_emit_fields
 from .._json import dumps
 from .._options import without_none
 from .._producer.tracing import to_trace_headers
@@ -49,10 +50,27 @@ def to_submit(
     task = to_task_fields(target, payload, options)
     if (size := len(dumps(task))) > VALUE_BYTES_MAX:
         raise ReeveError("invalid_task", f"The child has {size} bytes; the limit is {VALUE_BYTES_MAX}.")
-    api = sys.modules.get("opentelemetry.trace")
-    trace = api and to_trace_headers(api.get_current_span().get_span_context())
-    call = without_none(do="submit", task=task, childKey=child_key, trace=trace or None)
+    call = without_none(do="submit", task=task, childKey=child_key, trace=_read_trace())
     return call, find_result_type(target, task)
+
+
+def to_emit(event: Event[Any] | str, payload: object, key: object, options: Mapping[str, object]) -> Json:
+    """Raises `invalid_task`."""
+    emit = to_emit_fields(event, payload, options)
+    if (size := len(dumps(emit))) > VALUE_BYTES_MAX:
+        raise ReeveError("invalid_task", f"The emit has {size} bytes; the limit is {VALUE_BYTES_MAX}.")
+    checked = None if key is None else require_emit_key(key, "key")
+    return without_none(do="emit", emit=emit, key=checked, trace=_read_trace())
+
+
+def to_emit_name(call: Json) -> str:
+    """Identifies an emit within its task. In a durable task, it is the name of its step."""
+    return " ".join(filter(None, ("emit", call["emit"]["event"], call.get("key", call["emit"].get("id")))))
+
+
+def _read_trace() -> Mapping[str, str] | None:
+    api = sys.modules.get("opentelemetry.trace")
+    return None if api is None else to_trace_headers(api.get_current_span().get_span_context()) or None
 
 
 def to_cancel(child: str, reason: str | None, force: bool) -> Json:

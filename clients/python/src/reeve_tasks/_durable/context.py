@@ -10,12 +10,13 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
 
-from .._calls.wire import to_submit
+from .._calls.wire import to_emit, to_submit
 from .._context import STREAM_NAME_LENGTH_MAX, TaskContext, serialize_live
 from .._definitions import Handler
 from .._durations import Duration, to_ms
 from .._eager import eager
 from .._errors import ReeveError, quote, suggest
+from .._events import EmitOptions, Emitted, Event, to_emitted
 from .._json import InvalidValueError, to_json
 from .._options import TaskOptions, to_camel_case, to_time, without_none
 from .._values.codec import decode, encode
@@ -336,6 +337,30 @@ class DurableContext(TaskContext):
     async def commit(self) -> None:
         """Makes the work so far final: no later failure or cancellation runs its undos."""
         await self._calls.ask("commit()", {"do": "commit"})
+
+    @overload
+    async def emit(
+        self, event: Event[P], payload: P, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Emitted: ...
+    @overload
+    async def emit(
+        self, event: Event[None] | str, payload: None = None, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Emitted: ...
+    @overload
+    async def emit(
+        self, event: str, payload: object, *, key: str | None = None, **options: Unpack[EmitOptions]
+    ) -> Emitted: ...
+    @eager
+    def emit(
+        self, event: Event[Any] | str, payload: object = None, *, key: str | None = None, **options: Any
+    ) -> Coroutine[Any, Any, Emitted]:
+        """Emits an event in a step, once for this task and `key`. The tasks of the subscribers are not children."""
+        call = to_emit(event, payload, key, options)
+
+        async def emit() -> Emitted:
+            return to_emitted(await self._calls.ask("emit()", call))
+
+        return emit()
 
     async def now(self) -> datetime:
         """Returns the time in UTC, and the same time on every replay. It follows the clock of `run_handler()`."""

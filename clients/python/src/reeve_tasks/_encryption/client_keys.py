@@ -25,7 +25,7 @@ class ClientKeys:
         """Takes a task as the HTTP API does, with its signal. `scope` identifies a repeat, such as the task's id."""
         if (key_id := key_id or self.choose_id(task)) is None:
             return task
-        if "handler" not in task:
+        if "handler" not in task and "event" not in task:
             message = "A command cannot be encrypted: its arguments, environment and output are stored as text."
             advice = "Run the program from a handler, or submit the command with a client that has no default key."
             raise ReeveError("invalid_task", message, advice=advice)

@@ -14,6 +14,7 @@ from .._durations import Duration, to_seconds
 from .._eager import eager
 from .._encryption.keyring import Encryption, open_keyring
 from .._errors import ReeveError
+from .._events import EmitOptions, Emitted, Event, to_emit_fields
 from .._http.io import BlockingIo, run_blocking
 from .._http.limited import LimitedTransport
 from .._http.target import parse_target
@@ -21,6 +22,7 @@ from .._http.transport import TIMEOUT_SECONDS, Request, Transport
 from .._ids import parse_task_id
 from .._options import SingleRunOptions, TaskOptions, without_none
 from .breakers import AsyncBreakers, Breakers
+from .emit import post_emit
 from .requests import Signal, TaskRequest
 from .schedule_calls import ScheduleCalls
 from .schedules import AsyncSchedules, Schedules
@@ -93,6 +95,16 @@ class Reeve:
         """Stores tasks in batches, and returns their handles in order. If a request is invalid, it submits none."""
         submitted = run_blocking(submit_many(self._transport, list(requests), by=by, batch_max=batch_max))
         return [Task(calls) for calls in submitted]
+
+    @overload
+    def emit(self, event: Event[P], payload: P, **options: Unpack[EmitOptions]) -> Emitted: ...
+    @overload
+    def emit(self, event: Event[None] | str, payload: None = None, **options: Unpack[EmitOptions]) -> Emitted: ...
+    @overload
+    def emit(self, event: str, payload: object, **options: Unpack[EmitOptions]) -> Emitted: ...
+    def emit(self, event: Event[Any] | str, payload: object = None, **options: Any) -> Emitted:
+        """Creates one task for each subscriber, all or none. Raises `event_unknown` if there has never been one."""
+        return run_blocking(post_emit(self._transport, to_emit_fields(event, payload, options)))
 
     @overload
     def task(self, task_id: str | UUID, handler: Handler[Any, R]) -> Task[R]: ...
@@ -204,6 +216,17 @@ class AsyncReeve:
             return [AsyncTask(calls) for calls in submitted]
 
         return submit_all()
+
+    @overload
+    async def emit(self, event: Event[P], payload: P, **options: Unpack[EmitOptions]) -> Emitted: ...
+    @overload
+    async def emit(self, event: Event[None] | str, payload: None = None, **options: Unpack[EmitOptions]) -> Emitted: ...
+    @overload
+    async def emit(self, event: str, payload: object, **options: Unpack[EmitOptions]) -> Emitted: ...
+    @eager
+    def emit(self, event: Event[Any] | str, payload: object = None, **options: Any) -> Coroutine[Any, Any, Emitted]:
+        """Creates one task for each subscriber, all or none. Raises `event_unknown` if there has never been one."""
+        return post_emit(self._transport, to_emit_fields(event, payload, options))
 
     @overload
     def task(self, task_id: str | UUID, handler: Handler[Any, R]) -> AsyncTask[R]: ...

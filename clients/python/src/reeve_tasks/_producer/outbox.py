@@ -10,6 +10,7 @@ from .._definitions import Handler
 from .._encryption.client_keys import ClientKeys
 from .._encryption.keyring import Encryption, open_keyring, require_key_id
 from .._errors import ReeveError
+from .._events import EmitOptions, Event, to_emit_fields
 from .._http.io import run_blocking
 from .._ids import new_task_id, parse_task_id
 from .._options import TaskOptions, without_none
@@ -104,6 +105,24 @@ def signal_row(
         "signal": signal | to_value(without_none(id=id, wait=wait, by=by), "signal"),
     }
     return OutboxRow(new_task_id(), _to_request(fields, "invalid_argument"))
+
+
+@overload
+def event_row(
+    event: Event[P], payload: P, *, encryption: Encryption | None = None, **options: Unpack[EmitOptions]
+) -> OutboxRow: ...
+@overload
+def event_row(
+    event: str, payload: object = None, *, encryption: Encryption | None = None, **options: Unpack[EmitOptions]
+) -> OutboxRow: ...
+def event_row(
+    event: Event[Any] | str, payload: object = None, *, encryption: Encryption | None = None, **options: Any
+) -> OutboxRow:
+    """Returns the row that emits an event once its transaction has committed. It takes the arguments of `emit()`."""
+    row_id = new_task_id()
+    fields = run_blocking(_open_keys(encryption).encrypt_task(to_emit_fields(event, payload, options), row_id))
+    with trace_submit([]) as trace:
+        return OutboxRow(row_id, _to_request({**fields, **trace}, "invalid_task"))
 
 
 def _open_keys(encryption: Encryption | None) -> ClientKeys:

@@ -84,12 +84,13 @@ class TaskCipher:
         return {name: self._encrypt_field(name, member, fields) for name, member in fields.items()}
 
     def encrypt_child(self, call: Json) -> Json:
-        """A child inherits the key, unless it names its own. Raises `encryption_key_missing`."""
-        key_id = call["task"].get("encryptionKeyId", self.key_id) if call["do"] == "submit" else None
+        """A child or an emit inherits the key, unless it names its own. Raises `encryption_key_missing`."""
+        part = "emit" if call["do"] == "emit" else "task"
+        key_id = call[part].get("encryptionKeyId", self.key_id) if part in call else None
         if key_id is None:
             return call
-        payload = self.find(key_id).encrypt_value(call["task"]["payload"], self._task_id)
-        return {**call, "task": {**call["task"], "payload": payload, "encryptionKeyId": key_id}}
+        payload = self.find(key_id).encrypt_value(call[part]["payload"], self._task_id)
+        return {**call, part: {**call[part], "payload": payload, "encryptionKeyId": key_id}}
 
     def _encrypt_field(self, name: str, member: Any, fields: Json) -> Any:
         if name in ("result", "value", "payload") and self.key_id is not None:

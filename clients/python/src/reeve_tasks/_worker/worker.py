@@ -79,6 +79,7 @@ class Worker:
         self._registration = without_none(
             handlers=list(self._handlers),
             defaults=_collect_defaults(self._handlers.values()) or None,
+            subscribed={one.name: one.event for one in self._handlers.values() if one.event} or None,
             durable={one.name: {"pinned": one.is_pinned} for one in self._handlers.values() if one.is_durable} or None,
             batch={name: one.policy for name, one in self._handlers.items() if isinstance(one, BatchHandler)} or None,
             queues=_choose_queues(queues, self._handlers.values()),

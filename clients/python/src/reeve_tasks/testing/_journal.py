@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, NoReturn
 
+from .._calls.wire import to_emit_name
 from .._errors import quote
 from .._values.codec import UNKNOWN_TYPE, decode, encode
 from .._worker.link import Json
@@ -147,6 +148,8 @@ class Journal:
             self._reach(f"{verb} of a child")
             self._last_call, self._clock_reads = f"{verb} {self._find_child(call['child'])}", 0
             return await (self._world.answer(call) if verb == "cancel" else self._wait_for_child(call))
+        if verb == "emit":
+            return self._emit(call)
         if verb in ("commit", "now"):
             self._reach(f"{verb}()")
             return self._commit() if verb == "commit" else self._read_clock()
@@ -155,6 +158,20 @@ class Journal:
             return self._answer_change(call["name"], is_retired=call["options"]["retired"])
         self._open([call])
         return await self._settle(call)
+
+    def _emit(self, call: Json) -> Json:
+        """It is a step whose function the console runs."""
+        name = to_emit_name(call)
+        as_step: Json = {"do": "step", "name": name, "options": {}}
+        self._open([as_step])
+        step = self._run.steps[name]
+        self._check_cancellation(name, is_new=step.state == "pending", steps=[as_step])
+        if step.state == "pending":
+            self._begin(name, as_step)
+            self.records.results[name] = self._world.emit(call)
+            self.records.ended.append(name)
+            step.state, step.value = "succeeded", self.records.results[name]
+        return self.records.results[name]
 
     async def _all(self, items: list[Json | str]) -> list[Any]:
         async def settle(item: Json | str) -> Any:

@@ -94,6 +94,15 @@ class SubmittedChild:
     options: dict[str, Any]
 
 
+@dataclass(frozen=True)
+class EmittedEvent:
+    """An emit, with its payload read without an annotation, and its options as the HTTP API spells them."""
+
+    event: str
+    payload: Any
+    options: dict[str, Any]
+
+
 @dataclass
 class HandlerRun(Generic[R]):
     """What has become of the task."""
@@ -107,6 +116,8 @@ class HandlerRun(Generic[R]):
     undone: list[str] = field(default_factory=list[str])
     """The steps and child keys whose `undo` has succeeded, in that order."""
     children: list[SubmittedChild] = field(default_factory=list[SubmittedChild])
+    emitted: list[EmittedEvent] = field(default_factory=list[EmittedEvent])
+    """The events of `context.emit()`, in order and each once. Their subscribers do not run."""
     rejected_signals: list[ScriptedSignal] = field(default_factory=list[ScriptedSignal])
     """Those for which `send_signal` would have raised `wait_closed`."""
     restarts: list[Any] = field(default_factory=list[Any])

@@ -8,13 +8,14 @@ import time
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, cast
 
+from .._calls.wire import to_emit_name
 from .._definitions import Handler, to_handler_name
 from .._durations import to_ms
 from .._errors import quote
 from .._ids import new_task_id
 from .._values.codec import UNKNOWN_TYPE, decode, encode
 from .._worker.link import Json
-from ._types import HandlerRun, RecordedSteps, RunOptions, SubmittedChild
+from ._types import EmittedEvent, HandlerRun, RecordedSteps, RunOptions, SubmittedChild
 
 BACKOFF_MS, BACKOFF_MS_MAX = 1_000, 60_000
 
@@ -50,6 +51,7 @@ class World:
         """The children that have left nothing in place."""
         self._run_child = run_child
         self._ids: dict[object, str] = {}
+        self._emits: dict[object, object] = {}
         self._children: dict[str, SubmittedChild] = {}
         self._payloads: dict[str, object] = {}
         self._statuses: dict[str, Json] = {}
@@ -80,6 +82,14 @@ class World:
                 self.run.children.append(child)
         return {"child": id, "taskId": id, "joined": False}
 
+    def emit(self, call: Json) -> Json:
+        options = dict(call["emit"])
+        emitted = EmittedEvent(options.pop("event"), decode(options.pop("payload")), options)
+        mark = len(self.run.restarts), to_emit_name(call)
+        identity = (emitted.event, options["id"]) if "id" in options else mark
+        self.run.emitted += [] if identity in self._emits else [emitted]
+        return {"tasks": [], "duplicate": self._emits.setdefault(identity, mark) != mark}
+
     def find_child_key(self, id: str) -> str | None:
         return self._children[id].child_key
 
@@ -87,7 +97,9 @@ class World:
         return id in self._statuses
 
     async def answer(self, call: Json) -> Any:
-        """Answers `result`, `finished` or `cancel`. A child runs when it is first awaited."""
+        """Answers `emit`, `result`, `finished` or `cancel`. A child runs when it is first awaited."""
+        if call["do"] == "emit":
+            return self.emit(call)
         id = call["child"]
         if call["do"] == "cancel":
             cancelled = {"code": "cancelled", "message": "The task was cancelled"}

@@ -8,10 +8,12 @@ import { toErrorDetail, toTaskError } from '../attempt/task-error.ts';
 import { withCallLimits } from '../handler/call-limits.ts';
 import { AttemptError } from '../handler/failed-attempt.ts';
 import type { RunningAttempt } from '../handler/running-attempt.ts';
+import type { EmitArguments } from '../handler/task-emit.ts';
 import type { Call } from './call.ts';
 import { CallPromise } from './call-promise.ts';
 import { CodeChanges } from './code-changes.ts';
 import { DurableChildren } from './durable-children.ts';
+import { emitInStep } from './durable-emit.ts';
 import { DurableSteps } from './durable-steps.ts';
 import { ABORTED } from './durable-waits.ts';
 import { handBack } from './hand-back.ts';
@@ -33,7 +35,7 @@ const RESOLVED = Promise.resolve();
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<
   DurableHandlerContext,
-  'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'changed' | 'race' | 'commit' | 'now'
+  'step' | 'sleep' | 'sleepUntil' | 'waitForSignal' | 'submit' | 'all' | 'changed' | 'race' | 'commit' | 'now' | 'emit'
 >;
 
 /** Lets `reeve/testing` replace the journal, and lets it and the console observe the handler. */
@@ -297,6 +299,7 @@ export class DurableAttempt {
       step: (name, run, options) => work((call) => steps.run(call, { name, run, options })),
       submit: (handler, payload, options) => work((call) => openChildren().submit(call, { handler, payload, options })),
       all: (items) => replay.expose(openChildren().all(items)),
+      emit: (...args) => emitInStep(this.#attempt, members.step as never, args as unknown as EmitArguments),
       race: (items: readonly unknown[]) => {
         replay.hasRaced = true;
         if (Array.isArray(items) && items.length > 0) return CallPromise.raceAll(items);

@@ -1,12 +1,13 @@
-import type { MiddlewareContext, RunContext, SubmitChild, TaskLogger } from '@reeve/sdk/handlers';
+import type { Emitted, MiddlewareContext, RunContext, SubmitChild, TaskLogger } from '@reeve/sdk/handlers';
 import type { RunMessage } from '../attempt/messages.ts';
 import type { AttemptStreams } from '../streams/attempt-streams.ts';
+import type { EmitArguments } from './task-emit.ts';
 
 /** The attempt behind a context. */
 interface ContextSource extends Pick<RunContext, 'handler' | 'logger' | 'save' | 'progress' | 'log'> {
   readonly message: RunMessage;
   readonly handlerSignal: AbortSignal;
-  readonly children: { readonly submit: SubmitChild };
+  readonly children: { readonly submit: SubmitChild; emit(args: EmitArguments): Promise<Emitted> };
   openStreams(): AttemptStreams;
 }
 
@@ -47,6 +48,7 @@ export class AttemptContext implements MiddlewareContext, RunContext {
   readonly stream: RunContext['stream'] = (name) => this.#attempt.openStreams().open(name);
   readonly publish: RunContext['publish'] = (state) => this.#attempt.openStreams().publish(state);
   readonly submit = ((...args: Parameters<SubmitChild>) => this.#attempt.children.submit(...args)) as SubmitChild;
+  readonly emit = ((...args: EmitArguments) => this.#attempt.children.emit(args)) as RunContext['emit'];
   readonly #attempt: ContextSource;
 
   constructor(attempt: ContextSource) {

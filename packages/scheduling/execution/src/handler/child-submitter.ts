@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { onAbort } from '@reeve/base/signals';
 import type { ValueCodec } from '@reeve/base/values';
+import type { Emitted } from '@reeve/sdk/handlers';
 import {
   type ChildAnswer,
   type ChildMark,
@@ -8,6 +9,7 @@ import {
   type ChildPlacement,
   type ChildRequest,
   checkedName,
+  type EmitRequest,
   encodePayload,
   invalid,
   mergeDefaults,
@@ -16,7 +18,7 @@ import {
   type SubmitChild,
   type TaskHandle,
 } from '@reeve/sdk/in-handler';
-import { submitTraced, tracing } from '@reeve/sdk/tracing';
+import { emitTraced, submitTraced, tracing } from '@reeve/sdk/tracing';
 import type { TaskStatus } from '@reeve/tasks';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { serializeValue } from '../attempt/attempt-result.ts';
@@ -24,6 +26,7 @@ import { claimRejections } from '../attempt/unhandled-rejections.ts';
 import { type CallLimits, withCallLimits } from './call-limits.ts';
 import { awaitCancellationNotice } from './cancellation-notice.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
+import { type EmitArguments, takeTaskEmit } from './task-emit.ts';
 
 export interface SubmittingAttempt {
   readonly signal: AbortSignal;
@@ -73,6 +76,7 @@ export class ChildSubmitter implements ChildCalls {
   #children = 0;
   #submitsInFlight = 0;
   #closing: Closing | undefined;
+  #emitNames: Set<string> | undefined;
 
   constructor(attempt: SubmittingAttempt, ask: Ask) {
     this.#attempt = attempt;
@@ -83,12 +87,41 @@ export class ChildSubmitter implements ChildCalls {
 
   /** An arrow function, because handlers destructure their context. */
   readonly submit: SubmitChild = (handler: SubmittedHandler, payload?: unknown, options: ChildOptions = {}) =>
-    new Promise<TaskHandle<never>>((resolve, reject) => {
+    this.#track(
+      () => this.#placePlain({ handler, payload, options }),
+      (placement): TaskHandle<never> => new ChildTask(placement, this.#plainCalls, this.codec),
+    );
+
+  /** `context.emit` of a plain handler. */
+  emit(args: EmitArguments): Promise<Emitted> {
+    const send = async () => {
+      const { name, request } = takeTaskEmit(this.codec, args);
+      this.#emitNames ??= new Set();
+      const names = this.#emitNames;
+      if (names.has(name))
+        throw invalid(`The task has made the call "${name}" already.`, 'Give each emit of an event its own `key`.');
+      names.add(name);
+      return this.sendEmit(request, name).catch((error: unknown) => {
+        names.delete(name);
+        throw error;
+      });
+    };
+    return this.#track(send, (emitted) => emitted);
+  }
+
+  async sendEmit(taken: Promise<EmitRequest>, mark: string): Promise<Emitted> {
+    const request = copyAsJson(await taken) as EmitRequest;
+    return emitTraced((trace) => this.callUntilAborted({ do: 'emit', request, mark, trace }) as Promise<Emitted>);
+  }
+
+  /** Lets a write finish even if the handler does not await it. */
+  #track<Answer, Result>(write: () => Promise<Answer>, toResult: (answer: Answer) => Result): Promise<Result> {
+    return new Promise((resolve, reject) => {
       if (this.#closing !== undefined) throw parentStoppedError();
       this.#submitsInFlight += 1;
-      this.#placePlain({ handler, payload, options }).then(
-        (placement) => {
-          if (this.#closing === undefined) resolve(new ChildTask(placement, this.#plainCalls, this.codec));
+      write().then(
+        (answer) => {
+          if (this.#closing === undefined) resolve(toResult(answer));
           this.#endSubmit();
         },
         (error: unknown) => {
@@ -98,6 +131,7 @@ export class ChildSubmitter implements ChildCalls {
         },
       );
     });
+  }
 
   /** Not async, because each promise is costly in a handler's context. */
   #placePlain(submission: Submission): Promise<ChildPlacement> {
@@ -191,7 +225,7 @@ export class ChildSubmitter implements ChildCalls {
 
   #send(request: ChildRequest, { isAbortable }: Pick<PendingCall, 'isAbortable'>): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const isSubmit = request.do === 'submit';
+      const isSubmit = request.do === 'submit' || request.do === 'emit';
       const isClosed = this.#attempt.ended || (this.#closing !== undefined && !isSubmit);
       if (isClosed || (isAbortable && this.#attempt.signal.aborted)) throw parentStoppedError();
       this.#calls += 1;

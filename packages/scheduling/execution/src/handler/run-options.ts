@@ -4,6 +4,7 @@ import {
   isDurable,
   listSensitive,
   pickStartOptions,
+  requireEventName,
   type StartOptions,
   toAttemptOptions,
 } from '@reeve/sdk/in-handler';
@@ -26,6 +27,8 @@ export interface HandlerRunOptions extends StartOptions {
   readonly defaults?: AttemptOptions;
   /** The paths that the console masks. */
   readonly sensitive?: readonly string[];
+  /** The event that it subscribes to. */
+  readonly event?: string;
 }
 
 /** By handler name. Handlers without any of these options are omitted. */
@@ -52,5 +55,6 @@ function toRunOptions(handler: HostedHandler): HandlerRunOptions {
     ...(defaults !== undefined && { defaults: toAttemptOptions(defaults) }),
     ...(defaults !== undefined && pickStartOptions(defaults)),
     ...(sensitive.length > 0 && { sensitive }),
+    ...(handler.on !== undefined && { event: requireEventName(handler.on) }),
   };
 }

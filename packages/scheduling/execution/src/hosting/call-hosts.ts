@@ -1,5 +1,5 @@
 import type { Logger } from '@reeve/base';
-import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk/in-handler';
+import type { ChildAnswer, ChildPlacement, ChildRequest, EmitRequest } from '@reeve/sdk/in-handler';
 import { estimateJsonSize, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, failed } from '../attempt/attempt-result.ts';
 import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
@@ -20,9 +20,9 @@ export interface ReportedAttempt extends Attempt {
   readonly exchange?: ExchangeReport | undefined;
 }
 
-/** Resolves to the refusal if the worker's API key may not submit this child, or have the task that the submit has joined. */
+/** Resolves to the refusal if the worker's API key may not submit this child, make this emit, or have the task that the submit has joined. */
 export type AuthorizeChild = (
-  child: { readonly task: object } | { readonly joined: TaskId },
+  child: { readonly task: object } | { readonly joined: TaskId } | { readonly emit: EmitRequest },
 ) => Promise<ChildAnswer | undefined>;
 
 export interface CallHostsOptions {
@@ -195,8 +195,10 @@ export class CallHosts {
 
   async #askAboutChild(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer> {
     const { session, children } = this.#options;
-    const refusal = request.do === 'submit' ? await this.#authorize?.({ task: request.task }) : undefined;
-    if (refusal !== undefined) return refusal;
+    const subject =
+      request.do === 'emit' ? { emit: request.request } : request.do === 'submit' && { task: request.task };
+    const refusal = subject && (await this.#authorize?.(subject));
+    if (refusal) return refusal;
     if (this.#hosted.get(spec.taskId)?.task.spec !== spec) return new Promise(() => {});
     const served = await children.answer(spec, request, session.requests.findChildRun(spec));
     const placed = request.do === 'submit' && served.kind === 'done' ? (served.value as ChildPlacement) : undefined;

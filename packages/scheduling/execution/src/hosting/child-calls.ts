@@ -3,8 +3,17 @@ import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk/in-ha
 import { encodePayload, ReeveError, unwrapResult } from '@reeve/sdk/in-handler';
 import { estimateJsonSize, parseTraceHeaders, type TaskStatus } from '@reeve/tasks';
 import { awaitCancellationNotice } from '../handler/cancellation-notice.ts';
+import { takeTaskEmit } from '../handler/task-emit.ts';
 import { toCallError } from './call-errors.ts';
-import type { Call, CallAnswer, ExchangeAnswer, ExchangeHost, ExchangeReport, SubmitCall } from './exchange.ts';
+import type {
+  Call,
+  CallAnswer,
+  EmitCall,
+  ExchangeAnswer,
+  ExchangeHost,
+  ExchangeReport,
+  SubmitCall,
+} from './exchange.ts';
 
 export interface ChildCallsOptions {
   readonly ask: (request: ChildRequest) => Promise<ChildAnswer>;
@@ -142,6 +151,7 @@ export class ChildCalls implements ExchangeHost {
 
   async #do(call: Call): Promise<unknown> {
     if (call.do === 'submit') return this.#submit(call);
+    if (call.do === 'emit') return this.#emit(call);
     if (!('child' in call)) throw refuse(`The call "${call.do}" requires a durable handler.`);
     const child = this.#options.unseal(call.child);
     if (child === undefined) throw refuse('The task is not a child that this attempt has submitted.');
@@ -167,6 +177,12 @@ export class ChildCalls implements ExchangeHost {
     } as unknown as ChildRequest;
     const { taskId, how } = (await this.#ask(request)) as ChildPlacement;
     return { child: this.#options.seal({ taskId, how }), taskId, joined: how === 'joined' };
+  }
+
+  async #emit({ emit: { event, payload, ...options }, key, trace: headers }: EmitCall): Promise<unknown> {
+    const { name: mark, request } = takeTaskEmit(STORED_FORMS, [event, payload, { ...options, key }]);
+    const trace = parseTraceHeaders(headers?.traceparent, headers?.tracestate);
+    return this.#ask({ do: 'emit', request: await request, mark, trace });
   }
 
   async #ask(request: ChildRequest): Promise<unknown> {

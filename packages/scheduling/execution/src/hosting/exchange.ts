@@ -2,6 +2,7 @@
  * What an HTTP worker and its console exchange about the calls of one attempt. Both sides describe their state, and neither
  * counts messages, so a request may be lost, repeated or sent to another console.
  */
+import type { EmitRequest } from '@reeve/sdk/in-handler';
 import type { TraceContext } from '@reeve/tasks';
 
 /** The call whose answer lets a durable handler begin. A worker only waits for it. */
@@ -61,6 +62,14 @@ export interface SubmitCall extends Work {
   readonly trace?: TraceContext | undefined;
 }
 
+export interface EmitCall {
+  readonly do: 'emit';
+  /** As for `POST /emits`. */
+  readonly emit: EmitRequest;
+  readonly key?: string | undefined;
+  readonly trace?: TraceContext | undefined;
+}
+
 export type Call = { readonly id: number } & (
   | (Work & { readonly do: 'step'; readonly name: unknown; readonly options?: object | undefined })
   | (Member & { readonly do: 'sleep'; readonly name: unknown; readonly duration?: unknown; readonly until?: unknown })
@@ -68,6 +77,7 @@ export type Call = { readonly id: number } & (
   | { readonly do: 'changed'; readonly name: unknown; readonly options?: object | undefined }
   | { readonly do: 'commit' | 'now' }
   | SubmitCall
+  | EmitCall
   /** `child` is from the answer to its submit. */
   | { readonly do: 'result' | 'finished'; readonly child: string }
   | { readonly do: 'cancel'; readonly child: string; readonly options?: CancelDetails | undefined }

@@ -129,6 +129,11 @@ export class ProxyHandler {
         return this.#races.run(context, call.items, (item) => this.#beginMember(context, item));
       case 'submit':
         return this.#submit(context, call);
+      case 'emit': {
+        const { event, payload, ...options } = call.emit;
+        this.trace = parseTraceHeaders(call.trace?.traceparent, call.trace?.tracestate);
+        return context.emit(event, payload, { ...options, key: call.key });
+      }
       case 'result':
       case 'finished':
         return this.#children.get(call.child)?.[call.do]() ?? this.#failUnknown(call.child);

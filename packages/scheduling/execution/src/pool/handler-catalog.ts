@@ -1,5 +1,6 @@
 import { messageOf } from '@reeve/base';
-import { toDeclaredOptions } from '@reeve/sdk/requests';
+import { buildSpec, toDeclaredOptions } from '@reeve/sdk/requests';
+import type { EventOffers } from '@reeve/task-store';
 import {
   type AttemptOptions,
   type BatchPolicy,
@@ -10,6 +11,7 @@ import {
   isTag,
   isWorkflow,
   type SubmitOnlyOption,
+  type SubscriptionOffer,
   type Work,
 } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
@@ -26,10 +28,16 @@ export class HandlerCatalog {
   #sensitive: Declarations | undefined;
   #declared = new Map<string, DeclaredOptions>();
   #problems = new Map<string, string>();
+  #offers: EventOffers | undefined;
 
   /** The sensitive paths of the handlers, if any. It is the same object until a reload. */
   get sensitive(): Declarations | undefined {
     return this.#sensitive;
+  }
+
+  /** The subscriptions of the handlers, if any. It is the same object until a reload. */
+  get offers(): EventOffers | undefined {
+    return this.#offers;
   }
 
   get names(): readonly string[] {
@@ -74,6 +82,8 @@ export class HandlerCatalog {
     this.#problems = new Map();
     for (const [name, own] of given) {
       try {
+        // No emit adds an option, such as the key of a cost.
+        if (own.event !== undefined) buildSpec({ ...own.start, handler: name }, 0);
         const options = { ...(own.start && toDeclaredOptions(own.start)), ...(own.batch && { batch: own.batch }) };
         const problem = findBatchProblem(name, own);
         if (problem !== undefined) this.#problems.set(name, problem);
@@ -82,6 +92,8 @@ export class HandlerCatalog {
         this.#problems.set(name, `Invalid defaults of handler "${name}": ${messageOf(error)}`);
       }
     }
+    // Invalid options would make every emit of the event fail.
+    this.#offers = toEventOffers([...given].filter(([name]) => !this.#problems.has(name)));
   }
 
   findProblem(work: HandlerWork): string | undefined {
@@ -159,4 +171,13 @@ export function findBatchProblem(name: string, options: HandlerRunOptions): stri
     option &&
     `${subject} cannot have ${option} in its defaults, which would give every task a call of its own. Remove it, or use a plain handler.`
   );
+}
+
+/** Groups the subscriptions of handlers by event. Returns undefined if there are none. */
+export function toEventOffers(handlers: readonly (readonly [string, HandlerRunOptions])[]): EventOffers | undefined {
+  const offers = new Map<string, SubscriptionOffer[]>();
+  for (const [handler, { event, start = {}, sensitive = [] }] of handlers)
+    if (event !== undefined)
+      offers.getOrInsert(event, []).push({ handler, options: JSON.parse(JSON.stringify(start)), sensitive });
+  return offers.size === 0 ? undefined : offers;
 }

@@ -38,6 +38,7 @@ export interface WorkerPool {
     | 'isDurable'
     | 'isPinned'
     | 'onceNames'
+    | 'offers'
     | 'pinnedNames'
     | 'queues'
     | 'sensitive'

@@ -52,6 +52,9 @@ export function buildSessionRecord(options: WorkerSessionOptions, session: Sessi
   const { slots, queues, phase, host, awaitingStore, awaitingBlob } = session;
   const { hasDurableFallback, declared, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers ?? {};
   const { stalledHandlers = [] } = pool;
+  const subscribed = [...(pool.handlers?.offers ?? [])].flatMap(([event, offers]) =>
+    offers.map(({ handler }) => [handler, event]),
+  );
   const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers, pinnedHandlers };
   const record = workerRecord({ ...settings, slots, queues }, state);
   return {
@@ -60,6 +63,7 @@ export function buildSessionRecord(options: WorkerSessionOptions, session: Sessi
     ...(remote === undefined && { workflows: 'run' }),
     ...(remote?.encryption && { encryption: remote.encryption }),
     ...(declared && { declared }),
+    ...(subscribed.length > 0 && { subscribed: Object.fromEntries(subscribed) }),
     ...(pool.hasBlockedHolder === true && { hasBlockedHolder: true }),
     ...(stalledHandlers.length > 0 && { stalledHandlers }),
     ...(awaitingStore.length > 0 && { awaitingStore }),

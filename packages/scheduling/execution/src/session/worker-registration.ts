@@ -1,8 +1,8 @@
 import { type Clock, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { setTimeout } from '@reeve/base/timers';
+import { setInterval, setTimeout } from '@reeve/base/timers';
 import { monotonicClock } from '@reeve/client';
-import type { WorkerStore } from '@reeve/task-store';
+import type { EventOffers, WorkerStore } from '@reeve/task-store';
 import { coordinatorClock, type Declarations, type WorkerRecord } from '@reeve/tasks';
 import { retryBackoff } from '../retry-backoff.ts';
 
@@ -11,6 +11,8 @@ const CLOCK_LAG_MS_MAX = 100;
 const CLOCK_TRIES_MAX = 3;
 /** Changes within this time are published together. */
 const PUBLISH_DELAY_MS = 20;
+/** How often a worker checks its stored subscriptions. */
+const RENEW_OFFERS_MS = 60_000;
 
 export interface WorkerRegistrationOptions {
   readonly store: WorkerStore;
@@ -20,6 +22,7 @@ export interface WorkerRegistrationOptions {
   /** The `slots` of that record. */
   readonly countSlots?: () => number;
   readonly findSensitive?: () => Declarations | undefined;
+  readonly findOffers?: () => EventOffers | undefined;
   readonly logger: Logger;
 }
 
@@ -33,6 +36,8 @@ export class WorkerRegistration {
   #phase: 'opening' | 'open' | 'closed' = 'opening';
   #isStale = false;
   #declared: Declarations | undefined;
+  #offered: EventOffers | undefined;
+  #renewal: NodeJS.Timeout | undefined;
   #timer: NodeJS.Timeout | undefined;
   #publishedSlots = 0;
   /** The most slots since the timer was set. */
@@ -47,6 +52,8 @@ export class WorkerRegistration {
     const update = () => store.update(buildRecord());
     // No task may run before its values are masked.
     if (this.#findUndeclared() !== undefined) await this.#repeat(() => this.#declare());
+    // Once the worker is ready, no emit may miss its handlers.
+    if (this.#options.findOffers?.() !== undefined) await this.#repeat(() => this.#subscribe());
     this.#isStale = false;
     await this.#announce(kind === 'local' ? () => this.#register() : update);
     // The delay of one slow or lost reply would otherwise shorten every backoff and sleep of this session.
@@ -101,21 +108,41 @@ export class WorkerRegistration {
 
   /** Updates the worker's record. After a failure it is stale. */
   publish(slotsMin = 0): void {
-    const { store, logger, buildRecord } = this.#options;
+    const { store, buildRecord } = this.#options;
     this.#isStale = false;
     const current = buildRecord();
     const record = current.slots < slotsMin ? { ...current, slots: slotsMin } : current;
     this.#publishedSlots = record.slots;
-    Promise.all([store.update(record), this.#setWill(record), this.#declare()]).catch((error: unknown) => {
-      this.#isStale = true;
-      const facts = { workerId: store.workerId, code: codeOf(error), reason: messageOf(error) };
-      logger.warn({ event: 'registration_outdated', ...facts }, "cannot update the worker's registration; retrying");
-    });
+    Promise.all([store.update(record), this.#setWill(record), this.#declare(), this.#subscribe()]).catch(
+      this.#noteOutdated,
+    );
   }
+
+  readonly #noteOutdated = (error: unknown): void => {
+    const { store, logger } = this.#options;
+    this.#isStale = true;
+    const facts = { workerId: store.workerId, code: codeOf(error), reason: messageOf(error) };
+    logger.warn({ event: 'registration_outdated', ...facts }, "cannot update the worker's registration; retrying");
+  };
+
+  /** Stores the subscriptions of newly loaded handlers, and from then on renews them. */
+  async #subscribe(): Promise<void> {
+    const offers = this.#options.findOffers?.();
+    if (offers === undefined || offers === this.#offered) return;
+    await this.#options.store.subscribe(offers, { isNew: true });
+    this.#offered = offers;
+    if (this.#phase !== 'closed') this.#renewal ??= setInterval(this.#renew, RENEW_OFFERS_MS).unref();
+  }
+
+  readonly #renew = (): void => {
+    const offers = this.#options.findOffers?.();
+    if (offers !== undefined) this.#options.store.subscribe(offers, { isNew: false }).catch(this.#noteOutdated);
+  };
 
   close(): void {
     this.#phase = 'closed';
     clearTimeout(this.#timer);
+    clearInterval(this.#renewal);
   }
 
   /** Writes the worker's record, and sets the clock by the time of that write. */

@@ -63,6 +63,7 @@ export class WorkerSession {
       buildRecord: () => this.#record(),
       countSlots: () => this.slots,
       findSensitive: () => options.pool.handlers?.sensitive,
+      findOffers: () => options.pool.handlers?.offers,
     });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const onData = () => this.#transfers.noteProgress();

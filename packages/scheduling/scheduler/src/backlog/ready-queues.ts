@@ -52,6 +52,6 @@ function toKey(requirements: TaskRequirements): string {
 
 function toWorkerKey(requirements: TaskRequirements): string {
   const { queue, repeat, prefetch, handler, hasJournal, on, memoryMb, needs, isPinned } = requirements;
-  const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''} ${handler ?? ''}`;
+  const key = `${queue} ${repeat} ${prefetch}${hasJournal ? '+journal' : ''}@${requirements.event ?? ''} ${handler ?? ''}`;
   return (on ?? memoryMb ?? needs) === undefined ? key : `${JSON.stringify([on, memoryMb, needs, isPinned])} ${key}`;
 }

@@ -15,6 +15,7 @@ export function toClassKey(record: WorkerRecord): string {
     resources,
     devices,
     pinnedOnly,
+    record.subscribed,
   ]);
 }
 

@@ -1,5 +1,6 @@
 import type { ChildMark } from '@reeve/task-store/child-id';
 import type { ChildLink, FamilyEntry, ScheduleTick, Shard, TaskId, TaskStatus, TraceContext } from '@reeve/tasks';
+import type { EmitRequest } from '../events/emit-request.ts';
 import type { ReeveFacts } from '../reeve-error.ts';
 import type { RetryFlags } from '../results/task-handle.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
@@ -18,6 +19,13 @@ export type ChildRequest =
       readonly childKey?: string | undefined;
       readonly trace?: TraceContext | undefined;
       readonly attached?: boolean | undefined;
+    }
+  /** Answers `Emitted`. `mark` identifies the call within the task. */
+  | {
+      readonly do: 'emit';
+      readonly request: EmitRequest;
+      readonly mark: string;
+      readonly trace?: TraceContext | undefined;
     }
   /** A workflow step, which may be a command. Answers a `StepPlacement`. */
   | {

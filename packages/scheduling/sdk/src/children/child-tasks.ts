@@ -30,6 +30,7 @@ import {
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { NodeKeyring } from '../encryption/node-cipher.ts';
+import { Emitter } from '../events/emitter.ts';
 import { shareScan } from '../families/family-session.ts';
 import { toErrorWithSkippedUndos } from '../families/skipped-undos.ts';
 import { MembershipReader } from '../query/membership-reader.ts';
@@ -40,7 +41,7 @@ import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts'
 import type { TaskReport } from '../results/task-handle.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { requireTrimmedNames } from '../submit/request-names.ts';
-import { Submitter } from '../submit/submitter.ts';
+import { Submitter, waitForRoom } from '../submit/submitter.ts';
 import { taskIdOf } from '../submit/task-id.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
@@ -131,6 +132,7 @@ export class ChildTasks {
   readonly #connection: ReconnectingClient;
   readonly #values: LargeValues;
   readonly #submitter: Submitter;
+  readonly #emitter: Emitter;
   readonly #handles: HandleContext;
   readonly #sizes: FamilySizes;
   readonly #joins: JoinRecorder;
@@ -148,6 +150,7 @@ export class ChildTasks {
     this.#connection = new ReconnectingClient({ client, open, connect, root, tls, keyring, timeoutMs: TIMEOUT_MS });
     this.#values = LargeValues.of({ connection: this.#connection, layout, waits: blobWaits });
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
+    this.#emitter = new Emitter(this.#connection, layout);
     this.#sizes = new FamilySizes(this.#connection, root);
     this.#joins = new JoinRecorder(this.#connection, layout);
     this.#limits = new SharedLimits(this.#connection, layout);
@@ -191,6 +194,10 @@ export class ChildTasks {
     signal: AbortSignal,
   ): Promise<unknown> {
     switch (request.do) {
+      case 'emit': {
+        const plan = { emitter: parent, mark: request.mark, trace: request.trace };
+        return waitForRoom(() => this.#emitter.emit(request.request, plan), signal);
+      }
       case 'is_blocking':
         return this.#limits.isBlocking(parent.taskId, request.taskId);
       case 'list_hosts':

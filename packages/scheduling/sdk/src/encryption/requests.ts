@@ -6,6 +6,7 @@ import { encryptPayload, toCommandError } from './work.ts';
 
 interface RequestFields {
   readonly handler?: unknown;
+  readonly event?: unknown;
   readonly payload?: unknown;
   readonly signal?: { readonly payload?: unknown };
 }
@@ -26,7 +27,7 @@ export async function encryptRequest(
   if (keyId === undefined) return json;
   requireKeyId(keyId, '`encryptionKeyId`', 'invalid_task');
   const fields = JSON.parse(json) as RequestFields;
-  if (fields.handler === undefined) throw toCommandError('A command');
+  if ((fields.handler ?? fields.event) === undefined) throw toCommandError('A command');
   const payload = await encryptPayload(fields, { keyring, keyId, scope });
   const signal = fields.signal && {
     ...fields.signal,

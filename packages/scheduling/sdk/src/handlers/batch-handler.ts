@@ -11,8 +11,8 @@ import {
   type NamedHandler,
   type PayloadInput,
   type TaskContext,
+  type TypedBy,
 } from './handler.ts';
-import type { Schema } from './schema.ts';
 
 const DEFAULT_WAIT_MS = 1_000;
 const EXAMPLE =
@@ -78,7 +78,7 @@ interface Named {
  * });
  */
 export function batchHandler<Input, Payload, Returned extends BatchOutcomes>(
-  parts: BatchHandlerParts<Input, Payload, Returned> & Named & { readonly payload: Schema<Input, Payload> },
+  parts: BatchHandlerParts<Input, Payload, Returned> & Named & TypedBy<Input, Payload>,
 ): NamedHandler<Input, Payload, AsStored<ItemResult<Returned>>>;
 export function batchHandler<Payload, Returned extends BatchOutcomes>(
   parts: BatchHandlerParts<Payload, Payload, Returned> & Named,

@@ -1,9 +1,9 @@
+import { inheritFromEvent } from '../events/event.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { AsStored } from './as-stored.ts';
 import type { DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK } from './durable-mark.ts';
-import type { Handler, HandlerParts, NamedHandler, PayloadInput } from './handler.ts';
-import type { Schema } from './schema.ts';
+import type { Handler, HandlerParts, NamedHandler, PayloadInput, TypedBy } from './handler.ts';
 
 /** The definition of a durable handler, as passed to `durableHandler()`. */
 export interface DurableHandlerParts<Input, Payload, Result> extends Omit<HandlerParts<Input, Payload, Result>, 'run'> {
@@ -45,7 +45,7 @@ interface Named {
  * });
  */
 export function durableHandler<Input, Payload, Result>(
-  parts: DurableHandlerParts<Input, Payload, Result> & Named & { readonly payload: Schema<Input, Payload> },
+  parts: DurableHandlerParts<Input, Payload, Result> & Named & TypedBy<Input, Payload>,
 ): DeclaredDurableHandler<Input, Payload, Result>;
 export function durableHandler<Payload, Result>(
   parts: DurableHandlerParts<Payload, Payload, Result> & Named,
@@ -67,7 +67,7 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
     throw new ReeveError({ code: 'invalid_argument', advice }, '`pinned` must be true or false.');
   }
   const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
-  const members = { ...parts, run: parts.run.bind(parts) };
+  const members = { ...parts, ...inheritFromEvent(parts), run: parts.run.bind(parts) };
   const durable = { [DURABLE_MARK]: members, ...(isInstance && { [Symbol.for('reeve.handler.instance')]: true }) };
   // Each enumerable function of a default export counts as a plain handler. Some schemas are functions too.
   for (const [key, value] of Object.entries(members)) {

@@ -1,4 +1,5 @@
 import type { Devices, ScheduleTick, Shard, TaskId } from '@reeve/tasks';
+import { type Emit, type EventDefinition, inheritFromEvent, type TaskEmitOptions } from '../events/event.ts';
 import type { HandlerDefaults, HostResults } from '../options/submit-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
@@ -60,6 +61,14 @@ export interface TaskContext {
   readonly stream: <Value = unknown>(name: string) => StreamWriter<ChunkInput<Value>>;
   /** Replaces the task's published state with up to 64 KiB of JSON, or throws `stream_invalid`. Cheap enough to call often. */
   readonly publish: (state: unknown) => void;
+  /**
+   * Emits an event once for this task, however often it is retried or replayed. To emit one event several times, give each
+   * emit a `key`. In a durable handler it is a step. The tasks of the subscribers are not children.
+   *
+   * @example
+   * await context.emit(invoicePaid, { invoiceId }, { key: invoiceId });
+   */
+  readonly emit: Emit<TaskEmitOptions>;
 }
 
 /** Options for submitting a child task. */
@@ -148,6 +157,8 @@ export interface RunContext extends TaskContext {
 export interface HandlerParts<Input, Payload, Result> {
   /** The name that tasks refer to. Defaults to the export name. Required for submitting by reference. */
   readonly name?: string;
+  /** The event that it subscribes to, or its name. Each emit then creates a task for it. `payload` defaults to the event's schema. */
+  readonly on?: string | EventDefinition<Input, Payload>;
   /** Validates and may transform the payload before each attempt. An invalid payload fails the task without retries. */
   readonly payload?: Schema<Input, Payload>;
   /** Validates the return value of `run` before it is stored. */
@@ -172,6 +183,10 @@ export interface HandlerParts<Input, Payload, Result> {
   /** Runs one attempt. The return value is the task's result, and a thrown error fails the attempt. */
   run(payload: Payload, context: RunContext): Result | Promise<Result>;
 }
+
+/** The options from which the types of a payload are inferred. */
+export type TypedBy<Input, Payload> =
+  { readonly payload: Schema<Input, Payload> } | { readonly on: EventDefinition<Input, Payload> };
 
 interface WithPaths<Paths extends readonly string[], Value> {
   readonly sensitive?: Paths & NoInfer<CheckedPaths<Paths, Value>>;
@@ -216,8 +231,7 @@ export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payloa
  * });
  */
 export function handler<Input, Payload, Result, const Paths extends readonly string[] = readonly string[]>(
-  parts: HandlerParts<Input, Payload, Result> &
-    Named & { readonly payload: Schema<Input, Payload> } & WithPaths<Paths, Input | Result>,
+  parts: HandlerParts<Input, Payload, Result> & Named & TypedBy<Input, Payload> & WithPaths<Paths, Input | Result>,
 ): DeclaredHandler<Input, Payload, Result>;
 export function handler<Payload, Result, const Paths extends readonly string[] = readonly string[]>(
   parts: HandlerParts<Payload, Payload, Result> & Named & WithPaths<Paths, Payload | Result>,
@@ -236,6 +250,7 @@ export function handler<Input, Payload, Result>(
   // A class instance inherits `run`, which a spread would drop, and needs its own `this` for private fields.
   return {
     ...parts,
+    ...(inheritFromEvent(parts) as object),
     ...(isInstance(parts) && { run: parts.run.bind(parts), [Symbol.for('reeve.handler.instance')]: true }),
     [mark]: true,
   };

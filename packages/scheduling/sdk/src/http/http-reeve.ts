@@ -3,6 +3,7 @@ import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { EncryptionOptions } from '../encryption/keyring.ts';
 import { openWebKeyring } from '../encryption/web-cipher.ts';
+import type { Emit, EmitOptions, EventDefinition } from '../events/event.ts';
 import type { OmittedPayload } from '../handlers/handler.ts';
 import type { HandlerInput, HandlerReference, HandlerResult } from '../handlers/handler-reference.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
@@ -17,6 +18,7 @@ import { taskIdOf } from '../submit/task-id.ts';
 import type { TaskRequest } from '../submit/task-request.ts';
 import { type HttpOptions, parseConsoles, toHeaders, unquote, withBearer } from './console-target.ts';
 import { HttpTask, type HttpTaskHandle } from './http-task.ts';
+import { postEmit } from './post-emit.ts';
 import { submitAll, submitOne } from './submit-tasks.ts';
 import { Transport } from './transport.ts';
 
@@ -62,6 +64,9 @@ export interface HttpReeve {
   /** Enqueues tasks in batches, and resolves with their handles in order. If a request is invalid, it submits none. */
   submitAll(requests: Iterable<TaskRequest>, options?: SubmitManyOptions): Promise<readonly HttpTaskHandle[]>;
 
+  /** Creates one task for each subscriber of an event, all or none. Repeating an `id` creates nothing. */
+  readonly emit: Emit<EmitOptions & CallOptions>;
+
   /** Returns a handle for a task id, without checking that the task exists. Throws `invalid_task` for a malformed id. */
   task<Handler = unknown>(taskId: string): HttpTaskHandle<HandlerResult<Handler>>;
 
@@ -94,6 +99,8 @@ export function connect(options: HttpConnectOptions = {}): HttpReeve {
     submit: submit as unknown as HttpReeve['submit'],
     submitAll: async (requests, given = {}) =>
       (await submitAll(client, requests, given)).map((one) => new HttpTask(client, one.taskId, one)),
+    emit: (event: string | EventDefinition, payload?: unknown, given?: EmitOptions & CallOptions) =>
+      postEmit(client, { event, payload }, given),
     task: (taskId) => new HttpTask(client, taskIdOf(taskId)),
     find: async (query, given) => {
       const found = await transport

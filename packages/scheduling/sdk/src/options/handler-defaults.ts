@@ -1,6 +1,6 @@
 import type { AttemptOptions } from '@reeve/tasks';
 import { findPathProblem } from '@reeve/tasks/sensitive';
-import { BLANKS_ADVICE, hasStrayBlank, RETRIES_MAX } from '@reeve/tasks/task';
+import { BLANKS_ADVICE, FALLBACK_HANDLER, hasStrayBlank, RETRIES_MAX } from '@reeve/tasks/task';
 import { findBatching } from '../handlers/batch-mark.ts';
 import { isDurable } from '../handlers/durable-mark.ts';
 import type { Handler } from '../handlers/handler.ts';
@@ -12,6 +12,7 @@ import { requireKnownOptions } from './known-options.ts';
 import { OPTION_NAMES } from './option-names.ts';
 import { resolveOptions } from './resolve-options.ts';
 import { parseRetain } from './retain.ts';
+import { pickStartOptions, type StartOptions } from './start-options.ts';
 import type { HandlerDefaults, SubmitOptions, TaskOptions } from './submit-options.ts';
 
 /** An option of a submit, and the defaults that it replaces besides its own because they cannot be combined. */
@@ -69,6 +70,7 @@ const HANDLER_OPTIONS = {
   of: 'handler()',
   known: [
     'name',
+    'on',
     'payload',
     'result',
     'defaults',
@@ -106,11 +108,24 @@ export function checkHandler(handler: Handler, name: string): void {
       isDurable(handler) ? DURABLE_OPTIONS : findBatching(handler) ? BATCH_OPTIONS : HANDLER_OPTIONS,
     );
   if (handler.defaults !== undefined) checkDefaults(handler.defaults, name);
+  if (handler.on !== undefined) checkSubscriber(name, pickStartOptions(handler.defaults ?? {}));
   const problem = findPathProblem(listSensitive(handler));
   if (problem !== undefined) {
     const { message, advice } = problem;
     throw new ReeveError({ code: 'invalid_argument', advice }, `Handler ${quoteValue(name)}: ${message}`);
   }
+}
+
+/** @throws ReeveError `invalid_argument` unless an emit can create the tasks of this handler */
+export function checkSubscriber(name: string, { submitOnly: [option] = [] }: StartOptions): void {
+  const refuse = (reason: string, advice: string) =>
+    new ReeveError(
+      { code: 'invalid_argument', advice },
+      `Handler ${quoteValue(name)} cannot subscribe to an event, ${reason}.`,
+    );
+  if (name === FALLBACK_HANDLER) throw refuse('because it is the fallback handler', 'Give it a name.');
+  if (option !== undefined)
+    throw refuse(`because an emit cannot apply its default "${option}"`, 'Subscribe another handler that submits it.');
 }
 
 /** Validates the defaults that a worker applies. A submit validates the others. @throws ReeveError `invalid_argument` */

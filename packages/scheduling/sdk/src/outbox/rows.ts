@@ -1,10 +1,13 @@
 import { copyArgument, isNestedDeeper, NESTING_MAX } from '@reeve/base';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import { OUTBOX_ROW_VERSION, type TaskId, VALUE_BYTES_MAX } from '@reeve/tasks';
 import type { EncryptionOptions, Keyring } from '../encryption/keyring.ts';
 import { requireKeyId } from '../encryption/keyring.ts';
 import { encryptRequest } from '../encryption/requests.ts';
 import { encryptSignal } from '../encryption/signals.ts';
 import { openWebKeyring } from '../encryption/web-cipher.ts';
+import { encodeEmit, takeEmit } from '../events/emit-request.ts';
+import type { EmitOptions, EventDefinition } from '../events/event.ts';
 import type { OmittedPayload } from '../handlers/handler.ts';
 import type { HandlerInput, HandlerReference } from '../handlers/handler-reference.ts';
 import { toFields, toSignalFields } from '../http/submit-tasks.ts';
@@ -20,8 +23,8 @@ import type { SubmitSignal } from '../submit/signal-submitter.ts';
 import { requireSignallable } from '../submit/signallable.ts';
 import type { SubmitArgument } from '../submit/submit-argument.ts';
 import { newTaskId, taskIdOf } from '../submit/task-id.ts';
-import { buildSpec } from '../submit/task-request.ts';
-import { submitTraced } from '../submit/tracing.ts';
+import { buildSpec, type HandlerRequest } from '../submit/task-request.ts';
+import { emitTraced, submitTraced } from '../submit/tracing.ts';
 import { parseUniqueThen } from '../submit/unique-options.ts';
 
 /** The values of the two columns that an application inserts into its outbox table. */
@@ -52,6 +55,12 @@ export interface SignalRowOptions {
   readonly encryption?: EncryptionOptions | undefined;
   /** The key of the payload, which should be that of the task. Default: `encryption.keyId`. */
   readonly encryptionKeyId?: string | undefined;
+}
+
+/** Options for `eventRow`. */
+export interface EventRowOptions extends EmitOptions {
+  /** The keys that encrypt the payload, so that neither the table nor the relay sees it. */
+  readonly encryption?: EncryptionOptions | undefined;
 }
 
 /** The keyring of each `encryption` option, which caches its keys. Without the option, that of the environment. */
@@ -126,6 +135,32 @@ export async function signalRow(
   const row = JSON.parse(json) as { readonly signal: { payload?: unknown } };
   row.signal.payload = await encryptSignal(keyring, keyId, row.signal.payload);
   return { id: newTaskId(), request: requireFit(JSON.stringify(row), 'invalid_argument') };
+}
+
+/**
+ * Returns the row that emits an event once its transaction has committed. Rejects with `invalid_task`.
+ *
+ * @example
+ * await tx.insert(reeveOutbox).values(await eventRow(signedUp, { email }));
+ */
+export function eventRow<Input>(
+  event: EventDefinition<Input, unknown>,
+  payload: NoInfer<Input>,
+  options?: EventRowOptions,
+): Promise<OutboxRow>;
+export function eventRow(event: string, payload?: unknown, options?: EventRowOptions): Promise<OutboxRow>;
+export async function eventRow(
+  event: string | EventDefinition,
+  payload?: unknown,
+  { encryption, ...options }: EventRowOptions = {},
+): Promise<OutboxRow> {
+  const keyring = findKeyring(encryption);
+  const request = encodeEmit(APPLICATION_VALUES, await takeEmit(event, payload, options));
+  const { id: _, idFor: __, ...ofTasks } = options;
+  buildSpec({ ...ofTasks, handler: request.event } as HandlerRequest, Date.now());
+  const json = await emitTraced(async (trace) => toRequest({ ...request, ...trace }, 'invalid_task'));
+  const key = { keyring, keyId: request.encryptionKeyId, scope: undefined };
+  return { id: newTaskId(), request: requireFit(await encryptRequest(json, key), 'invalid_task') };
 }
 
 function findKeyring(encryption: EncryptionOptions | undefined): Keyring | undefined {

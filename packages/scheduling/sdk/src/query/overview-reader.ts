@@ -2,9 +2,17 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { getDueAt } from '@reeve/task-index';
 
 import { ThrottleReader } from '@reeve/task-store';
-import { countSlots, describeMissingChange, describeOpenBreaker, type Layout, UNKNOWN_QUEUE } from '@reeve/tasks';
+import {
+  countSlots,
+  describeMissingChange,
+  describeOpenBreaker,
+  isAbandonedSubscription,
+  type Layout,
+  UNKNOWN_QUEUE,
+} from '@reeve/tasks';
 
 import { STRANDED_CODES } from '@reeve/tasks/stranded';
+import { readSubscriptions } from '../events/subscriptions.ts';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import type { BucketSize } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
@@ -51,14 +59,16 @@ export class OverviewReader {
       sampleWaiting(this.#client, this.#scan, { sizes, running }),
     ]);
     const { since, waiting } = summarizeWaiting(sampled);
-    const [counted, reasons, lost, namespaces, failingHandlers, open] = await Promise.all([
+    const [counted, reasons, lost, namespaces, failingHandlers, open, subscriptions] = await Promise.all([
       completeCounts(published, () => countSample(this.#client, this.#scan, { sizes, running, waiting: sampled })),
       waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
       this.#lostWorkers(),
       readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
       readFailingHandlers(this.#client, this.#scan.layout, this.#scan.request),
       new ThrottleReader(this.#client, this.#scan.layout, this.#scan.request).readOpenBreakers(),
+      readSubscriptions(this.#client, { layout: this.#scan.layout, workers }, this.#scan.request),
     ]);
+    const abandonedSubscriptions = subscriptions.filter((one) => isAbandonedSubscription(one, Date.now()));
     const openBreakers = open.map((one) => ({ ...one, message: describeOpenBreaker(one, Date.now()) }));
     return {
       ...(primary === undefined ? {} : { primary }),
@@ -75,6 +85,7 @@ export class OverviewReader {
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),
       ...(failingHandlers.length > 0 && { failingHandlers }),
       ...(openBreakers.length > 0 && { openBreakers }),
+      ...(abandonedSubscriptions.length > 0 && { abandonedSubscriptions }),
     };
   }
 

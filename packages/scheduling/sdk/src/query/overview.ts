@@ -1,4 +1,4 @@
-import type { FailingHandler, OpenBreaker, Outcome } from '@reeve/tasks';
+import type { EventSubscription, FailingHandler, OpenBreaker, Outcome } from '@reeve/tasks';
 import type { PrimarySummary } from './membership-reader.ts';
 
 /** The number of tasks in each state. */
@@ -67,4 +67,6 @@ export interface Overview {
   readonly failingHandlers?: readonly FailingHandler[];
   /** The handlers and keys whose circuit breaker is open. Absent if there are none. */
   readonly openBreakers?: readonly (OpenBreaker & { readonly message: string })[];
+  /** The subscriptions that no worker has offered for a day. Absent if there are none. */
+  readonly abandonedSubscriptions?: readonly EventSubscription[];
 }

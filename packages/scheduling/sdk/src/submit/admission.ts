@@ -21,6 +21,8 @@ const QUEUE_RETRY_AFTER_MS = 1_000;
 export interface Applicant extends NewTask {
   /** Set for the step with which a workflow keeps making progress in a full namespace. */
   readonly ignoresQuota?: boolean | undefined;
+  /** Set for a task that a handler emits. */
+  readonly ignoresBacklog?: boolean | undefined;
 }
 
 /** The limits that the primary has reported as reached. */
@@ -153,6 +155,6 @@ export class Admission {
 }
 
 /** Children do not: a queue that is full of their parents would never drain. */
-function obeysBacklog({ spec }: NewTask): boolean {
-  return spec.parent === undefined;
+function obeysBacklog({ spec, ignoresBacklog }: Applicant): boolean {
+  return spec.parent === undefined && ignoresBacklog !== true;
 }

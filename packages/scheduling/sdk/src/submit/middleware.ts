@@ -12,9 +12,13 @@ type Fields = HandlerRequest & CommandRequest;
 
 /**
  * The task that is being submitted, with its handler's defaults applied and its durations under their `…Ms` names. It
- * has `handler` and `payload`, or `argv` for a command. Assign a field to change the task.
+ * has `handler` and `payload`, or `argv` for a command. An emit has `event` and `payload`, and takes only the options of an
+ * emit. Assign a field to change the task.
  */
-export type SubmitContext = { -readonly [Name in keyof Fields]?: Fields[Name] } & { queue: string };
+export type SubmitContext = { -readonly [Name in keyof Fields]?: Fields[Name] } & {
+  queue: string;
+  readonly event?: string;
+};
 
 /**
  * Wraps each submit of a connection. `next()` stores the task and resolves with its handle. Throw to reject the submit.
@@ -41,8 +45,9 @@ export function submitThrough(
   middleware: readonly SubmitMiddleware[],
   request: TaskRequest,
   send: (request: TaskRequest) => Promise<TaskHandle>,
+  emit?: { readonly event: string },
 ): Promise<TaskHandle> {
-  const context = { ...resolveOptions(copyArgument(request)), queue: request.queue ?? SPEC_DEFAULTS.queue };
+  const context = { ...resolveOptions(copyArgument(request)), ...emit, queue: request.queue ?? SPEC_DEFAULTS.queue };
   replaceTemporalValues(context);
   const run = async (index: number): Promise<TaskHandle> => {
     const current = middleware[index];

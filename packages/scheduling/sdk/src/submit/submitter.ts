@@ -556,6 +556,14 @@ function requireWanted(isUnwanted: () => boolean): void {
   if (isUnwanted()) throw new ReeveError({ code: 'refused' }, 'The workflow stopped before this task was submitted.');
 }
 
+/** Repeats an idempotent write of a handler while it lacks room, until `signal` is aborted. */
+export function waitForRoom<T>(write: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  const onError = (error: unknown) => {
+    if (!mayLackRoom(error)) throw error;
+  };
+  return retry(write, { backoff: ROOM_BACKOFF, signal, onError });
+}
+
 /** A full coordinator throttles children, so their writes time out. A worker that is cut off loses its session. */
 function mayLackRoom(error: unknown): boolean {
   const code = codeOf(error);

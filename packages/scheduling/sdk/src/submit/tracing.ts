@@ -37,6 +37,12 @@ export function submitTraced<T extends { readonly taskId: string }>(
   return loading === undefined ? send(undefined) : loading.then((api) => submitInSpan(api, batch, send));
 }
 
+/** Like `submitTraced`, for an emit, whose tasks and queues the caller does not know. */
+export async function emitTraced<T>(send: (trace: TraceContext | undefined) => Promise<T>): Promise<T> {
+  const [sent] = await submitTraced({ queues: [] }, async (trace) => [{ taskId: '', value: await send(trace) }]);
+  return sent?.value as T;
+}
+
 async function submitInSpan<T extends { readonly taskId: string }>(
   api: Awaited<NonNullable<ReturnType<typeof tracing>>>,
   { queues }: SubmitBatch,
@@ -55,7 +61,7 @@ async function submitInSpan<T extends { readonly taskId: string }>(
   const span = api.trace.getTracer('reeve').startSpan(name, { kind: api.SpanKind.PRODUCER, attributes });
   try {
     const tasks = await send(toTraceContext(span));
-    if (tasks.length === 1) span.setAttribute('messaging.message.id', tasks[0]?.taskId ?? '');
+    if (queues.length === 1) span.setAttribute('messaging.message.id', tasks[0]?.taskId ?? '');
     return tasks;
   } catch (error) {
     markFailed(api, span, { code: codeOf(error) ?? '_OTHER', message: messageOf(error) });

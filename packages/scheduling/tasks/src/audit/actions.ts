@@ -38,7 +38,7 @@ const ACTIONS = {
     ...(['schedule.put', 'schedule.apply', 'schedule.run', 'schedule.backfill', 'schedule.delete'] as const),
     ...(['schedule.pause', 'schedule.resume', 'host.drain', 'host.resume', 'namespace.limit'] as const),
     ...(['limit.set', 'limit.remove', 'rate.set', 'rate.remove', 'weight.set', 'weight.remove'] as const),
-    ...(['breaker.set', 'breaker.remove', 'breaker.close'] as const),
+    ...(['breaker.set', 'breaker.remove', 'breaker.close', 'subscription.remove'] as const),
     ...(['fleet.apply', 'fleet.scale', 'fleet.rollback', 'fleet.delete', 'outbox.retry', 'outbox.discard'] as const),
     ...(['config.set', 'config.delete', 'config.rollback', 'history.disable', 'history.accept-loss'] as const),
     'api.request',
@@ -48,7 +48,7 @@ const ACTIONS = {
   tasks: ['task.cancel', 'task.retry', 'task.start', 'task.move', 'task.repin'],
   signals: ['task.signal'],
   reveals: ['task.reveal', 'schedule.reveal'],
-  submits: ['task.submit'],
+  submits: ['task.submit', 'event.emit'],
   gaps: ['audit.gap'],
 } as const satisfies Partial<Record<AuditCategory, readonly string[]>>;
 

@@ -27,6 +27,8 @@ const ROUTES: ReadonlyMap<string, readonly [Choice, string?, string?]> = new Map
     'PUT /tasks/{id}': ['task.submit', 'handler'],
     'POST /tasks/batch': ['task.submit', 'handler'],
     'POST /workflows': ['task.submit', 'workflow'],
+    'POST /emits': ['event.emit', 'event'],
+    'DELETE /subscriptions/{event}/{name}': ['subscription.remove', 'handler'],
     'POST /tasks/change': [(about) => BULK.find((action) => action === `tasks.${about.do}`) ?? 'api.request'],
     'POST /tasks/{id}/cancel': ['task.cancel', 'task', 'id'],
     'POST /tasks/{id}/start': ['task.start', 'task', 'id'],

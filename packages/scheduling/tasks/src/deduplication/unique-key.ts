@@ -1,3 +1,4 @@
+import type { EmittedTask } from '../records/events.ts';
 import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** Maximum size of a deduplication key in UTF-8. */
@@ -73,6 +74,8 @@ export interface UniqueRecord {
   readonly hasDeadline?: true;
   /** Set if the holder is a manual retry with the journal of an earlier run. If it is replaced, a worker has to clean up. */
   readonly hasJournal?: true;
+  /** In the receipt of an emit: the call that has made it, and the tasks that it has created. */
+  readonly emitted?: { readonly callId: string; readonly tasks: readonly EmittedTask[] };
 }
 
 /** A key's holder and the state of its task, which is `started` from its first assignment on. */

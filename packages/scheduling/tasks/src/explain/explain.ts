@@ -343,7 +343,7 @@ export function describeMissingWorker(
   const stranded = describeMissingRelease(requirements, workers);
   if (stranded !== undefined) return stranded;
   if (workers.length === 0) return { code: 'no_worker', message: 'no worker is running' };
-  const { queue, handler } = requirements;
+  const { queue, handler, event } = requirements;
   if (workers.some(({ record }) => offers(record, requirements))) return undefined;
   if (!workers.some(({ record }) => record.queues.includes(queue)))
     return { code: 'queue_not_served', message: `no worker serves queue ${queue}` };
@@ -355,7 +355,8 @@ export function describeMissingWorker(
       message: `the workers of queue ${queue} that could run it take only pinned tasks; start a worker of the current release`,
     };
   if (handler === undefined) return { code: 'commands_not_run', message: `no worker of queue ${queue} runs commands` };
-  return { code: 'handler_not_loaded', message: `no worker of queue ${queue} has handler ${handler}` };
+  const lacks = event === undefined ? `has handler ${handler}` : `subscribes handler ${handler} to event ${event}`;
+  return { code: 'handler_not_loaded', message: `no worker of queue ${queue} ${lacks}` };
 }
 
 /** Names the labels, memory or resources that none of the otherwise eligible workers offers. */

@@ -11,6 +11,8 @@ export interface TaskRequirements extends WorkerDemands {
   /** The handler's name; undefined for a command. */
   readonly handler: string | undefined;
   readonly isWorkflow?: true;
+  /** The event to which the worker must subscribe the handler. */
+  readonly event?: string;
   /** A durable task that has begun. A plain fallback handler cannot continue it. */
   readonly hasJournal?: true;
   /** It is pinned to the release that `on` requires. */
@@ -34,7 +36,8 @@ export function toRequirements(spec: TaskSpec): TaskRequirements {
   const blob = findPayloadBlob(work);
   const isLarge = blob !== undefined && blob.bytes > RECORD_BYTES_MAX;
   const prefetch = isWorkflow ? 'no_slot' : isHeldBack || isLarge ? 'never' : 'allowed';
-  const plain = { queue, handler, repeat, prefetch, ...(isWorkflow && { isWorkflow }) } as const;
+  const event = spec.event === undefined ? undefined : { event: spec.event };
+  const plain = { queue, handler, repeat, prefetch, ...(isWorkflow && { isWorkflow }), ...event } as const;
   if (on === undefined && memoryMb === undefined && needs === undefined) return plain;
   const demands = { ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }), ...(needs && { needs }) };
   return { ...plain, ...demands, ...(pinnedTo !== undefined && { isPinned: true }) };
@@ -59,6 +62,7 @@ export function runsWork(record: WorkerRecord, requirements: TaskRequirements): 
   if (handler === undefined) return record.runs.includes('commands');
   if (record.workflows === 'run' && isWorkflow === true) return true;
   if (!record.runs.includes('handlers')) return false;
+  if (requirements.event !== undefined) return record.subscribed?.[handler] === requirements.event;
   if (record.handlers.includes(handler)) return true;
   if (isWorkflow === true || !record.handlers.includes(FALLBACK_HANDLER)) return false;
   return hasJournal !== true || record.hasDurableFallback === true;

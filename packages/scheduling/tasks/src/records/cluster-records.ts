@@ -21,6 +21,8 @@ export interface WorkerRecord {
   readonly declared?: Readonly<Record<string, DeclaredOptions>>;
   /** Those of them that pin their tasks to its release. */
   readonly pinnedHandlers?: readonly string[];
+  /** The event of each handler that subscribes to one. */
+  readonly subscribed?: Readonly<Record<string, string>>;
   /** It takes only the tasks that are pinned to its release. */
   readonly pinnedOnly?: true;
   /** Set if an HTTP worker has encryption keys. With `required`, it runs only encrypted tasks. */

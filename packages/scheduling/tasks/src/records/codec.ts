@@ -6,6 +6,7 @@ import type { DefaultsChange } from '../lifecycle/declared-options.ts';
 import { isWorkflow } from '../lifecycle/workflow-handler.ts';
 import { isQueueName } from '../names/queue-name.ts';
 import { findEntryBlob, withInput } from './blobs.ts';
+import type { EventRecord } from './events.ts';
 import { toRecordLines, VALUE_PATHS } from './record-lines.ts';
 import { optionalSpecFields, schemas } from './schemas.ts';
 import {
@@ -114,6 +115,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     encryptionKeyId: spec.encryptionKeyId,
     encryptionKeyCheck: spec.encryptionKeyCheck,
     schedule,
+    event: spec.event,
     parent,
     ancestors: spec.ancestors,
     childKey: spec.childKey,
@@ -308,6 +310,14 @@ export function decodeUnique(data: Uint8Array | null): UniqueRecord {
   // A stored key may have the end of its throttle only by the submitters' clocks.
   if (raw.storedUntil === undefined && raw.takenUntil !== undefined) raw.storedUntil = raw.takenUntil;
   return validate('unique', raw);
+}
+
+export function encodeEvent(record: EventRecord): Buffer {
+  return encode(record);
+}
+
+export function decodeEvent(data: Uint8Array | null): EventRecord {
+  return validate('event', open('event', data));
 }
 
 export function encodePrimary(record: PrimaryRecord): Buffer {

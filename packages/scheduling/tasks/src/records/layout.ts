@@ -105,6 +105,8 @@ export class Layout {
   readonly outboxes: string;
   /** The name of each child is a handler and one of its sensitive paths. */
   readonly sensitive: string;
+  /** Each child holds an `EventRecord`. */
+  readonly events: string;
 
   constructor(root = '/reeve') {
     this.root = root;
@@ -142,6 +144,7 @@ export class Layout {
     this.blobs = `${root}/blobs`;
     this.outboxes = `${root}/outboxes`;
     this.sensitive = `${root}/sensitive`;
+    this.events = `${root}/events`;
   }
 
   task(taskId: TaskId): string {
@@ -245,6 +248,19 @@ export class Layout {
   /** Names the task that the outbox row with this id has joined. Like a key, it is deleted after that task. */
   outboxJoin(rowId: TaskId): string {
     return this.unique(`id-outbox-${rowId}`);
+  }
+
+  event(name: string): string {
+    return `${this.events}/${name}`;
+  }
+
+  /** The receipt of an emit, by the hash of its event and id. It is deleted like a key. */
+  emitReceipt(hash: string): string {
+    return this.unique(`id-event-${hash}`);
+  }
+
+  isEmitReceipt(path: string): boolean {
+    return path.startsWith(this.uniques) && path.includes('/id-event-', this.uniques.length);
   }
 
   /** The marker of a pending completion notification. */

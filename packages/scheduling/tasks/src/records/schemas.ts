@@ -9,6 +9,7 @@ import {
 import { isLimitKey, KEYS_MAX, LIMIT_KEY_RULE } from '../limits/limit-key.ts';
 import { QUEUE_NAME, QUEUE_NAME_RULE } from '../names/queue-name.ts';
 import { isLabel, LABEL_RULE, LABELS_MAX } from '../placement/worker-demands.ts';
+import type { EventRecord } from './events.ts';
 import {
   type Assignment,
   type BatchRecord,
@@ -124,6 +125,7 @@ const spec = z.object({
   tags: strings.exactOptional(),
   fairnessKey: z.string().exactOptional(),
   schedule: tick.exactOptional(),
+  event: z.string().exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
   inheritsRetain: z.literal(true).exactOptional(),
   retainMs: z
@@ -360,6 +362,7 @@ const worker = z.object({
   onceHandlers: z.array(z.string()).exactOptional(),
   declared: z.record(z.string(), declaredOptions).exactOptional(),
   pinnedHandlers: z.array(z.string()).exactOptional(),
+  subscribed: strings.exactOptional(),
   pinnedOnly: z.literal(true).exactOptional(),
   encryption: z.enum(['optional', 'required']).exactOptional(),
   runs: z.array(z.enum(['handlers', 'commands'])),
@@ -415,6 +418,26 @@ const unique = z.object({
   hasJournal: z.literal(true).exactOptional(),
   storedSince: z.number().exactOptional(),
   since: z.number().exactOptional(),
+  emitted: z
+    .object({
+      callId: z.string(),
+      tasks: z.array(z.object({ handler: z.string(), taskId: z.string().refine(isTaskId) })),
+    })
+    .exactOptional(),
+});
+
+const event = z.object({
+  revision: z.string(),
+  subscribers: z.array(
+    z.object({
+      handler: z.string(),
+      options: z.record(z.string(), z.unknown()),
+      sensitive: z.array(z.string()),
+      workerId: z.string(),
+      since: z.number(),
+      offeredAt: z.number(),
+    }),
+  ),
 });
 
 const checkpoint = z.object({
@@ -506,6 +529,7 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   namespace: exactly<NamespaceRecord>()(namespace),
   fullness: exactly<Fullness>()(fullness),
   unique: exactly<UniqueRecord>()(unique),
+  event: exactly<EventRecord>()(event),
   checkpoint: exactly<CheckpointRecord>()(checkpoint),
   journal: exactly<JournalRecord>()(journal),
   step: exactly<JournalEntry>()(step),

@@ -167,6 +167,8 @@ export interface TaskSpec {
   readonly encryptionKeyCheck?: string;
   /** The schedule and tick that submitted it. */
   readonly schedule?: ScheduleTick;
+  /** The event whose emit created it. Only a worker that subscribes its handler to that event runs it. */
+  readonly event?: string;
   /** The task that submitted it. */
   readonly parent?: TaskId;
   /**

@@ -1,7 +1,9 @@
 /* The entry point for the stored records. It loads no schema, so runner processes can import it. */
+
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
 import type { Assignment, BatchRecord, CheckpointRecord, ProgressRecord, RetryRecord } from './attempt-records.ts';
 import type { Fullness, NamespaceRecord, PrimaryRecord, WorkerRecord } from './cluster-records.ts';
+import type { EventRecord } from './events.ts';
 import type { JournalEntry, JournalRecord, PermitRecord, SignalRecord } from './journal-records.ts';
 import type { TaskSpec } from './task-spec.ts';
 import type { CancellationRequest, TaskStatus } from './task-status.ts';
@@ -14,6 +16,7 @@ export {
   workflowHandler,
 } from '../lifecycle/workflow-handler.ts';
 export { BLANKS_ADVICE, hasStrayBlank } from '../names/blanks.ts';
+export { EVENT_NAME_RULE, isEventName } from '../names/event-name.ts';
 export * from './attempt-records.ts';
 export * from './blob-reference.ts';
 export * from './cluster-records.ts';
@@ -26,6 +29,7 @@ export { parseTraceHeaders } from './trace-headers.ts';
 
 /** The stored record types, by name. */
 export interface Records {
+  readonly event: EventRecord;
   readonly spec: TaskSpec;
   readonly assignment: Assignment;
   readonly batch: BatchRecord;

@@ -1,0 +1,76 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { EventStore } from '@reeve/task-store';
+import type { EventSubscription, Layout } from '@reeve/tasks';
+import { audited } from '../audit/audited.ts';
+import type { CallOptions } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { takeOptions } from '../options/known-options.ts';
+import { MembershipReader, type WorkerSummary } from '../query/membership-reader.ts';
+import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { toQueue } from './emitter.ts';
+import { type EventDefinition, requireEventName } from './event.ts';
+
+/** Lists and removes the stored subscriptions of handlers to events. Workers add them. */
+export class Subscriptions {
+  readonly #connection: ReconnectingClient;
+  readonly #layout: Layout;
+
+  constructor(connection: ReconnectingClient, layout: Layout) {
+    this.#connection = connection;
+    this.#layout = layout;
+  }
+
+  /** Lists the subscriptions, sorted by event and handler. */
+  async list(given?: CallOptions): Promise<readonly EventSubscription[]> {
+    const [layout, options] = [this.#layout, takeOptions(given, 'subscriptions.list()')];
+    return this.#connection.run(async (client, request) => {
+      const workers = await new MembershipReader(client, layout, request).workers();
+      return readSubscriptions(client, { layout, workers }, request);
+    }, options);
+  }
+
+  /**
+   * Removes a subscription, and returns whether it existed. Its tasks stay. Rejects with `subscription_offered` while a
+   * connected worker offers it, because that worker would store it again.
+   */
+  async remove(
+    event: string | EventDefinition<unknown, unknown>,
+    handler: string,
+    given: CallOptions & { readonly by?: string | undefined } = {},
+  ): Promise<boolean> {
+    const { by, ...options } = takeOptions(given, 'subscriptions.remove()', ['by']);
+    const [connection, layout, name] = [this.#connection, this.#layout, requireEventName(event)];
+    if (typeof handler !== 'string')
+      throw invalidArgument(`Expected the name of a handler; got ${quoteValue(handler)}.`);
+    const remove = async (client: Coordination, request: RequestOptions) => {
+      const workers = await new MembershipReader(client, layout, request).workers();
+      const offering = workers.find(({ record }) => record?.subscribed?.[handler] === name);
+      if (offering === undefined) return new EventStore(client, layout).remove(name, handler, request);
+      const advice = 'Deploy code in which the handler does not subscribe to the event, or stop its workers.';
+      const message = `Worker ${offering.workerId} still subscribes handler ${quoteValue(handler)} to event "${name}".`;
+      throw new ReeveError({ code: 'subscription_offered', advice }, message);
+    };
+    const facts = { object: `handler:${handler}`, about: { event: name }, by, isChange: Boolean };
+    return audited(
+      { connection, root: layout.root },
+      { action: 'subscription.remove', call: 'subscriptions.remove()', ...facts },
+      () => connection.run(remove, options),
+    );
+  }
+}
+
+export async function readSubscriptions(
+  client: Coordination,
+  { layout, workers }: { readonly layout: Layout; readonly workers: readonly Pick<WorkerSummary, 'record'>[] },
+  request?: RequestOptions,
+): Promise<readonly EventSubscription[]> {
+  const events = await new EventStore(client, layout).list(request);
+  return [...events].flatMap(([event, { subscribers }]) =>
+    subscribers.map((subscriber) => {
+      const { handler, since, offeredAt } = subscriber;
+      const offering = workers.filter(({ record }) => record?.subscribed?.[handler] === event);
+      return { event, handler, queue: toQueue(subscriber), since, offeredAt, workers: offering.length };
+    }),
+  );
+}

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
     from ._context import BatchContext
+    from ._events import Event
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -30,9 +31,15 @@ class BatchHandler(Handler[P, R]):
     """Its payload and result types are those of one task."""
 
     def __init__(
-        self, function: Callable[..., Any], *, name: str | None, policy: Mapping[str, Any], options: Mapping[str, Any]
+        self,
+        function: Callable[..., Any],
+        *,
+        name: str | None,
+        policy: Mapping[str, Any],
+        options: Mapping[str, Any],
+        event: Event[Any] | str | None,
     ) -> None:
-        super().__init__(function, name=name, is_durable=False, options=options)
+        super().__init__(function, name=name, is_durable=False, options=options, event=event)
         self.policy = policy
         """How its tasks are grouped, as the HTTP API spells it."""
         if not self._parameters:
@@ -88,6 +95,7 @@ def batch_handler(
     wait: Duration = "1s",
     by: str | None = None,
     name: str | None = None,
+    event: Event[Any] | str | None = None,
     **defaults: Unpack[HandlerOptions],
 ) -> BatchDecorator:
     """Declares a function of `(payloads, context)` that gets up to `size` payloads, after at most `wait`.
@@ -103,4 +111,4 @@ def batch_handler(
         advice = 'Write by="tenant", and submit with tags={"tenant": tenant}.'
         raise invalid_argument(f"`by` must be the name of a tag; got {quote(by)}.", advice)
     policy = without_none(size=size, waitMs=wait_ms, by=by)
-    return functools.partial(BatchHandler[Any, Any], name=name, policy=policy, options=defaults)
+    return functools.partial(BatchHandler[Any, Any], name=name, policy=policy, options=defaults, event=event)

@@ -13,7 +13,7 @@ export function* checkEvents(acknowledged: readonly string[], commits: readonly 
   for (const { changes } of commits) {
     const works: StoredTask['work'][] = [];
     for (const { op, path, data } of changes) {
-      if (path === '/reeve/events/happened')
+      if (op !== 'check' && path === '/reeve/events/happened')
         subscribers = (data as EventRecord).subscribers.map(({ handler }) => handler).join();
       else if (op === 'create' && path.startsWith('/reeve/tasks/') && (data as StoredTask).event !== undefined)
         works.push((data as StoredTask).work);

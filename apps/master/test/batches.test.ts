@@ -207,7 +207,7 @@ describe('unique tasks', () => {
       const [unstarted, taskId] = marker.split('/').slice(-2) as [string, TaskId];
       return { taskId, workerId: 'w', assignment: FIRST_ATTEMPT, unstarted };
     });
-    expect(await new BatchStore({ client, layout, store }).give(decisions, 0)).toBe('refused');
+    expect(await new BatchStore({ client, layout, store }).give([decisions], 0)).toBe('refused');
     expect((await existAll(client, markers)).filter(Boolean)).toHaveLength(TASKS - 1);
   });
 });

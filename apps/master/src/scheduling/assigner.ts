@@ -16,6 +16,9 @@ const BATCH_LIFETIME_MS = 1_000;
 /** What a handler can add to the spec of its task. */
 type HandlerMark = 'once' | 'pin';
 
+/** Decisions for one worker. */
+type Group = readonly Decision[];
+
 export interface AssignerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
@@ -38,7 +41,7 @@ export interface Unprepared {
   readonly task: PendingTask | undefined;
 }
 
-/** Writes assignments: one znode per task, or one batch for a worker that finishes hundreds of tasks per second. */
+/** Writes assignments: one znode per task, or one batch for each worker that gets many at once. */
 export class Assigner {
   readonly #options: AssignerOptions;
   readonly #dissolving = new Set<GivenBatch>();
@@ -138,8 +141,25 @@ export class Assigner {
 
   async #assignAll(decisions: readonly Decision[]): Promise<void> {
     const { single, together } = sortDecisions(decisions);
-    const groups = together.flatMap((some) => chunk(some, this.#options.batches.tasksMax(some[0] as Decision)));
-    await Promise.all([this.#assignEach(single), ...groups.map((some) => this.#assignBatch(some))]);
+    await Promise.all([this.#assignEach(single), ...this.#pack(together).map((groups) => this.#assignBatches(groups))]);
+  }
+
+  /** Splits each worker's decisions into batches, and the batches into transactions of no more tasks than one batch may have. */
+  #pack(byWorker: readonly Group[]): readonly (readonly Group[])[] {
+    const transactions: Group[][] = [];
+    let tasks = Number.POSITIVE_INFINITY;
+    for (const decisions of byWorker) {
+      const tasksMax = this.#options.batches.tasksMax(decisions[0] as Decision);
+      for (const group of chunk(decisions, tasksMax)) {
+        if (tasks + group.length > tasksMax) {
+          transactions.push([]);
+          tasks = 0;
+        }
+        transactions.at(-1)?.push(group);
+        tasks += group.length;
+      }
+    }
+    return transactions;
   }
 
   /** Splits the batches that hold these tasks into individual assignments, so that each can be moved or cancelled. */
@@ -191,12 +211,12 @@ export class Assigner {
     return { ...decision, assignment: { left: 'nothing', ...decision.assignment } };
   }
 
-  async #assignBatch(decisions: readonly Decision[]): Promise<void> {
+  async #assignBatches(groups: readonly Group[]): Promise<void> {
     const { batches, cluster, clock } = this.#options;
-    const batch = await batches.give(decisions, clock.now());
+    const given = await batches.give(groups, clock.now());
     // Single assignments show which of the tasks was the cause.
-    if (batch === 'refused') await this.#assignEach(decisions);
-    else cluster.give(batch);
+    if (given === 'refused') await this.#assignEach(groups.flat());
+    else for (const batch of given) cluster.give(batch);
   }
 
   #refused(decision: Decision, refusal: Refusal): void {

@@ -15,8 +15,10 @@ import { countFitting, ITEM_BYTES_MAX, measureParts, REQUESTS_IN_FLIGHT } from '
 import type { PrimaryStore } from './primary-store.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 
-/** The minimum size of a batch. */
+/** The minimum size of a batch, unless its plan is large. */
 const BATCH_TASKS_MIN = 16;
+/** A plan of this many decisions shows that the whole cluster is busy, even if each worker gets only a few. */
+const LARGE_PLAN = { decisionsMin: 64, batchTasksMin: 3 } as const;
 
 /** A stored batch. `since` is on the coordinators' clock. */
 export interface FoundBatch extends GivenBatch {
@@ -66,23 +68,25 @@ export class BatchStore {
   }
 
   /**
-   * Assigns one worker's decisions as a batch, and deletes the never-assigned markers of its unique tasks. Rejected if
-   * the worker or one of the markers is gone.
+   * Assigns each group of one worker's decisions as a batch, and deletes the never-assigned markers of its unique tasks, all in
+   * one transaction. Rejected if a worker or one of the markers is gone.
    */
-  async give(decisions: readonly Decision[], since: number): Promise<GivenBatch | 'refused'> {
-    this.#given += 1;
-    const { workerId, assignment } = decisions[0] as Decision;
-    const { bundle } = assignment;
-    const record = { taskIds: decisions.map(({ taskId }) => taskId), ...(bundle && { bundle }) };
-    const name = `${this.#primary.epoch}-${this.#given}`;
-    const parts: TransactionPart[] = [
-      { op: 'create', path: this.#layout.batch(workerId, name), data: encodeBatch(record) },
-    ];
-    for (const { taskId, unstarted } of decisions) {
-      if (unstarted !== undefined) parts.push({ op: 'delete', path: this.#layout.unstarted(unstarted, taskId) });
-    }
-    const [refusal] = await this.#primary.write({ items: [name], toParts: () => parts });
-    return refusal === undefined ? { ...record, workerId, since, name } : 'refused';
+  async give(groups: readonly (readonly Decision[])[], since: number): Promise<readonly GivenBatch[] | 'refused'> {
+    const parts: TransactionPart[] = [];
+    const batches = groups.map((decisions): GivenBatch => {
+      this.#given += 1;
+      const { workerId, assignment } = decisions[0] as Decision;
+      const { bundle } = assignment;
+      const record = { taskIds: decisions.map(({ taskId }) => taskId), ...(bundle && { bundle }) };
+      const name = `${this.#primary.epoch}-${this.#given}`;
+      parts.push({ op: 'create', path: this.#layout.batch(workerId, name), data: encodeBatch(record) });
+      for (const { taskId, unstarted } of decisions) {
+        if (unstarted !== undefined) parts.push({ op: 'delete', path: this.#layout.unstarted(unstarted, taskId) });
+      }
+      return { ...record, workerId, since, name };
+    });
+    const [refusal] = await this.#primary.write({ items: [batches], toParts: () => parts });
+    return refusal === undefined ? batches : 'refused';
   }
 
   /** The maximum batch size: the multi that dissolves it creates an assignment, with its ACL, for each task. */
@@ -99,17 +103,24 @@ export class BatchStore {
     leftOf: (batch: GivenBatch) => readonly TaskId[],
   ): Promise<ReadonlyMap<GivenBatch, DissolveResult>> {
     const results = new Map<GivenBatch, DissolveResult>();
-    // One multi per batch: a shared multi is sent again when another item is refused, with an outdated list of tasks.
-    await eachLimited(batches, REQUESTS_IN_FLIGHT, async (batch) => {
-      const remove = { op: 'delete', path: this.#layout.batch(batch.workerId, batch.name) } as const;
-      const parts = [remove, ...this.#assignSingly(batch, leftOf(batch))];
+    const { finished = [], open = [] } = Object.groupBy(batches, (one) => (leftOf(one).length ? 'open' : 'finished'));
+    // One multi per open batch: a shared multi is sent again when another item is refused, with an outdated list of tasks.
+    await eachLimited(open, REQUESTS_IN_FLIGHT, async (batch) => {
+      const parts = [this.#toDelete(batch), ...this.#assignSingly(batch, leftOf(batch))];
       if (measureParts(this.#client, parts) > ITEM_BYTES_MAX) results.set(batch, 'too_large');
       else {
         const [refusal] = await this.#primary.write({ items: [batch], toParts: () => parts });
         results.set(batch, refusal === undefined ? 'dissolved' : 'refused');
       }
     });
+    const refusals = await this.#primary.write({ items: finished, toParts: (batch) => [this.#toDelete(batch)] });
+    for (const [at, batch] of finished.entries())
+      results.set(batch, refusals[at] === undefined ? 'dissolved' : 'refused');
     return results;
+  }
+
+  #toDelete({ workerId, name }: GivenBatch): TransactionPart {
+    return { op: 'delete', path: this.#layout.batch(workerId, name) };
   }
 
   #assignSingly(
@@ -123,10 +134,7 @@ export class BatchStore {
 
   /** Deletes batches, which leaves their remaining tasks unassigned. */
   async remove(batches: readonly GivenBatch[]): Promise<void> {
-    const toParts = ({ workerId, name }: GivenBatch) => [
-      { op: 'delete' as const, path: this.#layout.batch(workerId, name) },
-    ];
-    await this.#primary.write({ items: batches, toParts });
+    await this.#primary.write({ items: batches, toParts: (batch) => [this.#toDelete(batch)] });
   }
 }
 
@@ -152,8 +160,9 @@ export function sortDecisions(decisions: readonly Decision[]): SortedDecisions {
     else known.push(decision);
   }
   const together: (readonly Decision[])[] = [];
+  const tasksMin = decisions.length >= LARGE_PLAN.decisionsMin ? LARGE_PLAN.batchTasksMin : BATCH_TASKS_MIN;
   for (const some of byWorker.values()) {
-    if (some.length >= BATCH_TASKS_MIN) together.push(some);
+    if (some.length >= tasksMin) together.push(some);
     else single.push(...some);
   }
   return { single, together };

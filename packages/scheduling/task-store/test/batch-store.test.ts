@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Coordination, ReadPart } from '@reeve/client';
-import { BatchStore, PrimaryStore, TaskStore } from '@reeve/task-store';
-import { encodeAssignment, encodeBatch, encodeSpec, Layout } from '@reeve/tasks';
+import { BatchStore, PrimaryStore, sortDecisions, TaskStore } from '@reeve/task-store';
+import { encodeAssignment, encodeBatch, encodeSpec, FIRST_ATTEMPT, Layout } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { ModelTree } from './model/model-tree.ts';
 
@@ -34,6 +34,20 @@ test('describe() shows a task as running while its batch is dissolved', async ()
   });
 });
 
+test.each([
+  [4, 15, 0],
+  [2, 16, 2],
+  [21, 3, 0],
+  [22, 3, 22],
+  [40, 2, 0],
+])('sortDecisions() gives %i workers with %i tasks each %i batches', (workers, each, batches) => {
+  const decisions = Array.from({ length: workers * each }, (_, at) => {
+    return { taskId: idOf(at), workerId: `w${at % workers}`, assignment: FIRST_ATTEMPT, batch: 'possible' } as const;
+  });
+  const { single, together } = sortDecisions(decisions);
+  expect([together.length, single.length]).toEqual([batches, (workers - batches) * each]);
+});
+
 test('a task that finishes while another batch is rejected gets no assignment', async () => {
   const layout = new Layout();
   const tree = new ModelTree();
@@ -55,7 +69,7 @@ test('a task that finishes while another batch is rejected gets no assignment', 
   const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath });
   const [gone, there] = ['1-1', '1-2'].map((name) => ({ workerId: 'w', name, taskIds: [idOf(1)], since: 0 }));
   const both = [gone, there].filter((batch) => batch !== undefined);
-  const leftOf = (batch: object) => (batch === there ? [...left] : []);
+  const leftOf = (batch: object) => (batch === there ? [...left] : [idOf(2)]);
   const results = await new BatchStore({ client, layout, store }).dissolve(both, leftOf);
   expect(both.map((batch) => results.get(batch))).toEqual(['refused', 'dissolved']);
   const folder = { op: 'getChildren', path: layout.assignmentsOf('w') } as const;

@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/global
 import { Client } from '@reeve/client';
 import type { RunningMaster } from '@reeve/master';
 import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
-import { eventually } from '@reeve/testkit';
+import { eventually, startFaultProxy } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();
@@ -11,14 +11,14 @@ afterAll(() => coordinator.stop());
 afterEach(() => void jest.restoreAllMocks());
 
 const TASKS = 600;
+const WORK = { kind: 'handler', handler: 'echo', payload: null } as const;
 const countDelayed = (master: RunningMaster) =>
   Object.fromEntries(master.report().term?.queues.map(({ queue, delayed }) => [queue, delayed]) ?? []);
 
 /** Submits tasks that are due in an hour, and waits until a primary has stored all their rows. */
 async function storeBacklog(stage: Stage): Promise<{ readonly primary: RunningMaster; readonly taskIds: TaskId[] }> {
   const primary = await stage.master('first', { indexPageRowsMin: TASKS });
-  const work = { kind: 'handler', handler: 'echo', payload: null } as const;
-  const spec = { work, ...SPEC_DEFAULTS, submittedAt: Date.now(), notBefore: Date.now() + 3_600_000 };
+  const spec = { work: WORK, ...SPEC_DEFAULTS, submittedAt: Date.now(), notBefore: Date.now() + 3_600_000 };
   const taskIds = Array.from({ length: TASKS }, newId);
   await stage.store.submit(taskIds.map((taskId) => ({ taskId, spec })));
   await eventually(async () => (await listPages(stage)).length === 1, { what: 'a page is stored' });
@@ -70,6 +70,24 @@ test('a master reads no delayed task after a restart of the coordinator', async 
   await coordinator.start();
   await eventually(() => primary.report().term?.epoch === 2, { what: 'a second term' });
   expect([await listRead(), countDelayed(primary)]).toEqual([[], { default: TASKS }]);
+});
+
+test('after a reconnect, a master notices a deleted task although its bucket has gained another', async () => {
+  const stage = await Stage.open(coordinator, '/reconnect');
+  const { primary, taskIds } = await storeBacklog(stage);
+  await primary.stop();
+  const proxy = await startFaultProxy(Number(coordinator.address.split(':')[1]));
+  const master = await stage.master('second', { connect: proxy.address });
+  await eventually(() => master.role === 'primary', { what: 'the master is primary' });
+  await proxy.refuse();
+  await eventually(() => master.role === 'away', { what: 'the master is disconnected' });
+  const deleted = taskIds[0] as TaskId;
+  const added = (newId().slice(0, -2) + deleted.slice(-2)) as TaskId;
+  await stage.client.delete(stage.layout.task(deleted));
+  await stage.store.submit([{ taskId: added, spec: { work: WORK, ...SPEC_DEFAULTS, submittedAt: Date.now() } }]);
+  await proxy.accept();
+  await (await stage.worker('w')).has(added);
+  expect(countDelayed(master)).toEqual({ default: TASKS - 1 });
 });
 
 test('the primary replaces a page of which most rows are outdated', async () => {

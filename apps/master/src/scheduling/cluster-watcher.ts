@@ -24,8 +24,8 @@ const READS_IN_FLIGHT = 8;
 const NAMES_IN_FLIGHT = 26_000;
 /** A step is `steps/<bucket>/<id>/<hash>`. */
 const STEP_DEPTH = 3;
-/** The folders of the records that a master keeps of a waiting task. */
-const RECORD_FOLDERS = ['tasks', 'retries', 'signals'] as const;
+/** The folders of the records that a master keeps of a waiting task, besides its spec. */
+const RECORD_FOLDERS = ['retries', 'signals'] as const;
 
 export interface ClusterWatcherOptions {
   readonly client: Coordination;
@@ -39,9 +39,9 @@ export interface ClusterWatcherOptions {
 type Listing = { readonly folder: Folder | JournalFolder; readonly path: string };
 
 /**
- * Keeps the cluster state current with one recursive watch. Events may be missed while disconnected, so all folders are
- * listed again after every reconnect. A second listing then finds the tasks whose records were rewritten (ADR 92). Listings
- * leave out the unchanged tasks of the delay index (ADR 110).
+ * Keeps the cluster state current with one recursive watch. Events may be missed while disconnected, so after a reconnect it
+ * lists the specs that have changed, all other folders, and then the other records that were rewritten (ADR 92). The first
+ * listing leaves out the unchanged tasks of the delay index (ADR 110).
  *
  * It does not use `TreeMirror`, which would store a million task names a second time, and would list every folder with
  * its own request, including irrelevant ones.
@@ -93,7 +93,8 @@ export class ClusterWatcher {
     if (this.#isStopped) return this.stop();
     while (!this.isSynced) {
       const losses = this.#losses;
-      await this.pages.load();
+      await this.pages.list();
+      if (this.#synced < 0) await this.pages.load();
       await Promise.all([this.#muteUnused(), this.#list()]);
       if (this.#synced >= 0) await this.#listChanged();
       this.#synced = losses;
@@ -158,7 +159,6 @@ export class ClusterWatcher {
 
   /** Most buckets are empty, and one request can check the stats of many. */
   async #listBuckets(listings: readonly Listing[]): Promise<void> {
-    const { index } = this.#options.cluster;
     const full: Listing[] = [];
     let namesMax = 1;
     await eachLimited(chunk(listings, STATS_PER_READ), READS_IN_FLIGHT, async (some) => {
@@ -170,28 +170,38 @@ export class ClusterWatcher {
         else full.push(listing);
       }
     });
-    const isIndexed = ({ folder }: Listing) => folder.kind === 'task' && index.size > 0;
     const readsInFlight = (foldersPerRead: number) =>
       Math.min(READS_IN_FLIGHT, Math.ceil(NAMES_IN_FLIGHT / foldersPerRead / namesMax));
-    const { true: indexed = [], false: plain = [] } = Object.groupBy(
-      full,
-      (listing) => `${isIndexed(listing)}` as const,
-    );
-    await eachLimited(indexed, readsInFlight(1), (listing) => this.#listUnindexed(listing));
+    const isFiltered = this.#synced >= 0 || this.#options.cluster.index.size > 0;
+    const plain: Listing[] = [];
+    await eachLimited(full, readsInFlight(1), async ({ folder, path }) => {
+      if (folder.kind !== 'task' || !isFiltered) plain.push({ folder, path });
+      else if (this.#synced < 0 || !(await this.#listChangedTasks(folder.bucket, path)))
+        await this.#listUnindexed(folder.bucket, path);
+    });
     await this.#listAll(plain, readsInFlight(FOLDERS_PER_READ));
   }
 
-  /** A server that cannot leave out known children names every task, which drops the rows of the bucket. */
-  async #listUnindexed({ folder, path }: Listing): Promise<void> {
+  /** Returns false if a task was deleted too, which only a listing of the whole bucket shows. */
+  async #listChangedTasks(bucket: number, path: string): Promise<boolean> {
     const { client, cluster } = this.#options;
-    const sent = folder.kind === 'task' ? cluster.index.beginListing(folder.bucket) : undefined;
+    const parts: ReadPart[] = [
+      { op: 'getData', path },
+      { op: 'getChildren', path },
+    ];
+    const [folder, listing] = await client.multiRead(parts, { changedSince: this.#zxid });
+    const known = cluster.listChangedTasks(bucket, toChildren(path, listing as ReadResult));
+    return folder !== undefined && 'stat' in folder && folder.stat.numChildren === known;
+  }
+
+  /** A server that cannot leave out known children names every task, which drops the rows of the bucket. */
+  async #listUnindexed(bucket: number, path: string): Promise<void> {
+    const { client, cluster } = this.#options;
+    const sent = cluster.index.beginListing(bucket);
     const [result, last] = await client.multiRead([{ op: 'getChildren', path }], sent && { known: sent.fingerprints });
     const found = last !== undefined && 'data' in last ? last.data : null;
-    cluster.list(
-      folder,
-      toChildren(path, result as ReadResult),
-      sent && found ? { rows: sent.rows, found } : undefined,
-    );
+    const checked = sent && found ? { rows: sent.rows, found } : undefined;
+    cluster.list({ kind: 'task', bucket }, toChildren(path, result as ReadResult), checked);
   }
 
   async #listAll(listings: readonly Listing[], readsInFlight = READS_IN_FLIGHT): Promise<void> {

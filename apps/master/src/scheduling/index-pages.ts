@@ -41,8 +41,8 @@ export class IndexPages {
     return this.#prefix + name;
   }
 
-  /** Reads the pages that were written while events were missed. A listing of every bucket must follow. */
-  async load(): Promise<void> {
+  /** Finds the pages that were written or deleted while events were missed. */
+  async list(): Promise<void> {
     const { client, layout, cluster } = this.#options;
     const { pages } = cluster.index;
     const path = layout.delayIndex;
@@ -55,7 +55,12 @@ export class IndexPages {
     for (const name of pages.names()) if (!names.delete(name)) pages.delete(name);
     this.#unread.clear();
     for (const name of names) this.#unread.add(name);
-    for (const some of chunk([...names], PAGES_PER_READ))
+  }
+
+  /** Adds the rows of all pages to the index. A listing of every bucket must follow, which checks them. */
+  async load(): Promise<void> {
+    const { cluster } = this.#options;
+    for (const some of chunk([...this.#unread], PAGES_PER_READ))
       for (const [name, page] of await this.read(some)) if (this.#unread.delete(name)) cluster.addPage(name, page);
   }
 

@@ -252,6 +252,18 @@ export class ClusterState {
     }
   }
 
+  /**
+   * Applies the tasks of a bucket that were created or rewritten while events were missed. Returns how many tasks it now knows
+   * there. They include all that exist, so if the bucket has as many, none was deleted.
+   */
+  listChangedTasks(bucket: number, names: readonly string[]): number {
+    this.#markingWorkerId = undefined;
+    const own = names.filter((name) => isInOwnBucket({ kind: 'task', bucket }, name));
+    for (const name of own) this.#setFlag(name as TaskId, 'hasSpec', 'there');
+    this.missedWrites(own);
+    return this.#flagged(bucket, 'hasSpec').length + this.index.countBucket(bucket);
+  }
+
   /** Takes the tasks whose spec, retry record or signals may have changed while events were missed. */
   missedWrites(names: readonly string[]): void {
     for (const name of names) {

@@ -81,6 +81,10 @@ export class DelayIndex {
     return this.#dueAt - this.#aheadMs;
   }
 
+  countBucket(bucket: number): number {
+    return (this.#tables[bucket] as RowTable).size;
+  }
+
   has(taskId: TaskId): boolean {
     return this.#find(taskId) >= 0;
   }

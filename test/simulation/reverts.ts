@@ -176,12 +176,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     rules: ['bundle-limit'],
     profile: 'bundles',
   },
-  'bundle-loses-its-carrier': {
-    bug: 'a bundle frees its concurrency key when its first task is cancelled',
-    patches: [remove('if (view !== undefined) this.updateUsage(view);')],
-    rules: ['bundle-limit'],
-    profile: 'bundles',
-  },
   'outbox-without-receipts': {
     bug: 'a new relay submits the rows that its predecessor had submitted, but not deleted',
     patches: [

@@ -102,7 +102,7 @@ export class AssignmentIntake {
     this.#options.lease.wake();
     if (this.#options.phase() !== 'accepting' || this.#held.all.size > ASSIGNMENTS_MAX)
       return this.#held.handBackOne(active);
-    if (this.#isLate(active, assignment.ctime)) return this.#held.handBackOne(active);
+    if (!this.bundles.lacksOthers(active) && this.#isLate(active, assignment.ctime)) return this.#handBackLate(active);
     // Its submitter knew no loads. In the pool's queue it could miss a free worker, or pass a task of higher priority.
     if (active.assignment.isGranted && this.#held.all.size > this.#options.countSlots())
       return this.#held.handBackOne(active);
@@ -265,6 +265,12 @@ export class AssignmentIntake {
     return (
       allowedMs !== undefined && this.#lateArrivals.isLate({ since, now: this.#registration.clock.now() }, allowedMs)
     );
+  }
+
+  /** A bundle has one token, so it is late as a whole when its last task is. */
+  #handBackLate(active: ActiveAssignment): void {
+    if (active.assignment.bundle === undefined) this.#held.handBackOne(active);
+    else this.#held.handBack(this.bundles.takeBundle(active));
   }
 
   #cancelUnstarted(active: ActiveAssignment): void {

@@ -59,6 +59,17 @@ export class BundleGatherer {
     return this.#take(({ seen, size, lastSeenMs }) => seen.size < size && lastSeenMs <= sinceMs);
   }
 
+  /** Whether other tasks of its bundle have yet to arrive. */
+  lacksOthers(active: ActiveAssignment): boolean {
+    const gathering = this.#find(active);
+    return gathering !== undefined && gathering.seen.size < gathering.size;
+  }
+
+  takeBundle(active: ActiveAssignment): readonly ActiveAssignment[] {
+    const own = this.#find(active);
+    return this.#take((gathering) => gathering === own);
+  }
+
   takeAll(): readonly ActiveAssignment[] {
     return this.#take(() => true);
   }

@@ -70,7 +70,9 @@ class Catalog:
         name, _, variable = source.strip().partition(":") if isinstance(source, str) else ("", "", "")
         module = _import_given(name) if isinstance(source, str) else source
         self._modules.append(module)
-        members: dict[str, Any] = {key: value for key, value in vars(module).items() if type(value) is Handler}
+        members: dict[str, Any] = {
+            key: value for key, value in vars(module).items() if issubclass(type(value), Handler)
+        }
         wanted: Iterable[str] = [variable] if variable else getattr(module, "__all__", members)
         found = [members[key] for key in wanted if key in members]
         if found:

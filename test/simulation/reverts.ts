@@ -91,7 +91,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     bug: 'a cancelled parent keeps starting children while the primary lags',
     patches: [{ find: "this.#state = 'ruled_out';", replace: '' }],
     rules: ['grant-cancelled'],
-    profile: 'grants',
+    plan: 'granted-child-of-cancelled.plan',
   },
   'retry-never-refused': {
     bug: 'a retry discards a refund that is in place, and ships',

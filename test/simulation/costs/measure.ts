@@ -25,7 +25,7 @@ export async function measure(scenario: Scenario, trace?: (line: string) => void
   const cluster = new MeteredCluster();
   await cluster.start();
   // The first tasks pay for watches, caches and the slot grant that all later ones share.
-  for (let round = 0; round < 2; round += 1) await cluster.run(scenario, Math.min(count, 20));
+  for (let round = 0; round < 3; round += 1) await cluster.run(scenario, Math.min(count, 20));
   const parent = hasParent ? await cluster.run(scenario, count) : undefined;
   cluster.meter.trace = trace;
   const total = await cluster.run(scenario, hasParent ? 2 * count : count);

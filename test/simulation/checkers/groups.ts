@@ -59,9 +59,14 @@ function* checkChildren(parent: Task, children: readonly Task[]): Generator<Viol
   const expected = readPayload(parent).children;
   // A parent that is deleted and submitted again, as after a lost reply, finds the children of its first life.
   if (parent.runs.slice(1).some(({ isRetry }) => !isRetry)) return;
+  // Retention may delete a child, which a retry of its parent then submits again with its own fence.
+  const payloads = children.flatMap(({ runs, spec }) =>
+    runs.map(({ specs }) => readPayload({ spec: specs[0]?.spec ?? spec })),
+  );
   for (const run of parent.runs) {
-    const own = children.filter((child) => findRun(parent, readPayload(child).parentFence ?? 0) === run);
-    const parts = own.flatMap((child) => child.runs.map(() => readPayload(child).part));
+    const parts = payloads
+      .filter(({ parentFence = 0 }) => findRun(parent, parentFence) === run)
+      .map(({ part }) => part);
     if (new Set(parts).size === parts.length && (run.status?.outcome !== 'succeeded' || parts.length === expected))
       continue;
     yield {

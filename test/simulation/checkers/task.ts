@@ -53,7 +53,7 @@ export function readHandler({ spec: { work } }: Task): string | undefined {
   return work?.kind === 'handler' ? work.handler : undefined;
 }
 
-export function readPayload({ spec: { work } }: Task): Payload {
+export function readPayload({ spec: { work } }: Pick<Task, 'spec'>): Payload {
   return (work?.kind === 'handler' ? (work.payload as Payload | null) : null) ?? {};
 }
 

@@ -6,7 +6,7 @@ import type { WorkerLoad } from './worker-load.ts';
 import type { WorkerLoads } from './worker-loads.ts';
 
 /** The shortest time between two extensions of a grant. Each change costs every submitter a read. */
-export const GRANT_RENEWAL_MS = 1_000;
+const GRANT_RENEWAL_MS = 1_000;
 /** A lane is granted once it has had this many new tasks between two renewals. */
 const LANE_TASKS_MIN = 10;
 /** It stays for this long after that. */

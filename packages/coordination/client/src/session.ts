@@ -52,7 +52,7 @@ const SASL_XID = 0;
 const REFUSAL_VERSION = 42;
 const REJECTED_SESSION_ID = sessionIdOf(0xffffffff, 0xffffffff);
 /** Reconnect backoff. One pass through all the servers counts as one attempt. */
-const reconnectBackoff: Backoff = { baseMs: 25, factor: 2, ceilingMs: 1_000, jitter: 0.9 };
+const reconnectBackoff: Backoff = { baseMs: 25, factor: 2, ceilingMs: 500, jitter: 0.9 };
 /** A server that has not answered a connect request in this time may be silent, so the next one is asked as well. */
 const NEXT_SERVER_AFTER_MS = 750;
 /** A server that sends data, but leaves this many pings unanswered, is broken. */

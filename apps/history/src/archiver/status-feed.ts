@@ -6,6 +6,8 @@ import { PendingRuns } from './pending-runs.ts';
 
 /** Bounds the memory during a database outage. Further statuses are found by listing, once the queue has drained. */
 const PENDING_MAX = 250_000;
+/** The archiver gathers runs for longer than this anyway, so it need not wake up for each. */
+const EVENT_PACE_MS = 25;
 
 export interface StatusFeedOptions {
   readonly client: Coordination;
@@ -85,7 +87,8 @@ export class StatusFeed {
     const folders = buckets.map((bucket) => `${layout.statuses}/${bucket}`);
     this.#hasMissedEvents = false;
     try {
-      const results = await readAll(client, folders);
+      // Each new connection starts with a listing, and without pacing.
+      const [results] = await Promise.all([readAll(client, folders), client.paceEvents?.(EVENT_PACE_MS)]);
       this.#unlisted = folders.filter((_, at) => {
         const result = results[at];
         if (result === undefined || !('stat' in result)) return true;

@@ -14,7 +14,7 @@ const RELEASE = {
   idleChecksMin: 3,
   checksBetweenMin: 30,
   grownBytesMin: 16 * MEBIBYTE,
-  heapBytesMax: 128 * MEBIBYTE,
+  heapBytesMax: 192 * MEBIBYTE,
   liveBytesMax: 48 * MEBIBYTE,
 } as const;
 

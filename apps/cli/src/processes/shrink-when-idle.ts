@@ -28,7 +28,7 @@ const COLLECTIONS = {
 export type Collection = keyof typeof COLLECTIONS;
 
 /** The memory of a process, and the event loop that fills it. */
-export interface ProcessMemory {
+interface ProcessMemory {
   /** Returns the event loop utilization since the last call. */
   takeUtilization(): number;
   measure(): { readonly youngBytes: number; readonly heapBytes: number; readonly residentBytes: number };

@@ -14,9 +14,11 @@ from ._encryption.keyring import Encryption
 from ._errors import ReeveError
 from ._events import EmitOptions, Emitted, Event
 from ._failures import DoNotRetry, RetryAfter
+from ._hooks import ErrorHook, FailedAttempt, Middleware, error_hook, middleware
 from ._ids import new_task_id
 from ._json import InvalidValueError
 from ._options import Debounce, HandlerOptions, TaskOptions, Unique
+from ._producer.breakers import AsyncBreakers, Breakers
 from ._producer.client import AsyncReeve, Reeve
 from ._producer.events import Chunk, Finished, Published, Reset, State, TaskEvent, Waits
 from ._producer.outbox import OutboxRow, event_row, outbox_row, signal_row
@@ -28,6 +30,7 @@ from ._producer.task import AsyncTask, Task
 from ._worker.worker import Worker
 
 __all__ = [
+    "AsyncBreakers",
     "AsyncChild",
     "AsyncReeve",
     "AsyncSchedules",
@@ -35,6 +38,7 @@ __all__ = [
     "AsyncTask",
     "BatchContext",
     "BatchItem",
+    "Breakers",
     "Call",
     "Child",
     "Chunk",
@@ -47,11 +51,14 @@ __all__ = [
     "EmitOptions",
     "Emitted",
     "Encryption",
+    "ErrorHook",
     "Event",
+    "FailedAttempt",
     "Finished",
     "Handler",
     "HandlerOptions",
     "InvalidValueError",
+    "Middleware",
     "OutboxRow",
     "Published",
     "ReceivedSignal",
@@ -84,8 +91,10 @@ __all__ = [
     "Worker",
     "batch_handler",
     "durable_handler",
+    "error_hook",
     "event_row",
     "handler",
+    "middleware",
     "new_task_id",
     "outbox_row",
     "signal_row",

@@ -63,7 +63,7 @@ class Stored:
 
     def __init__(self, run: Run, condition: Callable[[], bool]) -> None:
         self._run, self._condition = run, condition
-        if not condition() and not _is_on_event_loop():
+        if not condition() and not is_on_event_loop():
             run.when(condition).result()
 
     def __await__(self) -> Generator[Any, None, None]:
@@ -275,7 +275,7 @@ class Context(PlainContext):
 
         A child is identified by its `child_key`, or else by its position among the submits.
         """
-        if not _is_on_event_loop():
+        if not is_on_event_loop():
             raise invalid_argument("submit() has to be awaited.", "In a `def` handler, call submit_blocking().")
         call, result_type = to_submit(handler, payload, child_key, options)
         children = self._open_children()
@@ -297,7 +297,7 @@ class Context(PlainContext):
         self, handler: Handler[Any, Any] | str, payload: object = None, *, child_key: str | None = None, **options: Any
     ) -> Child[Any]:
         """Like `submit`, for a `def` handler."""
-        if _is_on_event_loop():
+        if is_on_event_loop():
             raise invalid_argument("submit_blocking() would block the event loop.", "Write `await context.submit()`.")
         call, result_type = to_submit(handler, payload, child_key, options)
         children = self._open_children()
@@ -319,7 +319,7 @@ class Context(PlainContext):
         self, event: Event[Any] | str, payload: object = None, *, key: str | None = None, **options: Any
     ) -> Coroutine[Any, Any, Emitted]:
         """Emits an event from an `async def` handler, once for this task and `key`, however often it is retried."""
-        if not _is_on_event_loop():
+        if not is_on_event_loop():
             raise invalid_argument("emit() has to be awaited.", "In a `def` handler, call emit_blocking().")
         call, calls = to_emit(event, payload, key, options), self._open_children()
 
@@ -345,7 +345,7 @@ class Context(PlainContext):
         self, event: Event[Any] | str, payload: object = None, *, key: str | None = None, **options: Any
     ) -> Emitted:
         """Like `emit`, for a `def` handler."""
-        if _is_on_event_loop():
+        if is_on_event_loop():
             raise invalid_argument("emit_blocking() would block the event loop.", "Write `await context.emit()`.")
         call, calls = to_emit(event, payload, key, options), self._open_children()
         with calls.claim(call):
@@ -367,7 +367,7 @@ def _to_datetime(epoch_ms: float) -> datetime:
     return datetime.fromtimestamp(epoch_ms / 1000, timezone.utc)
 
 
-def _is_on_event_loop() -> bool:
+def is_on_event_loop() -> bool:
     try:
         asyncio.get_running_loop()
     except RuntimeError:

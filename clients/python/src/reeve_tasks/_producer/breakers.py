@@ -29,7 +29,7 @@ class AsyncBreakers:
         backoff: Duration | None = None,
         backoff_max: Duration | None = None,
     ) -> dict[str, Any]:
-        """After `failures` different tasks fail in a row, its tasks wait without using retries until a probe succeeds."""
+        """After `failures` tasks fail in a row, its tasks wait without using retries until a probe succeeds."""
         policy = without_none(
             failures=failures,
             backoffMs=None if backoff is None else to_ms(backoff, "backoff"),
@@ -66,7 +66,7 @@ class Breakers:
         backoff: Duration | None = None,
         backoff_max: Duration | None = None,
     ) -> dict[str, Any]:
-        """After `failures` different tasks fail in a row, its tasks wait without using retries until a probe succeeds."""
+        """After `failures` tasks fail in a row, its tasks wait without using retries until a probe succeeds."""
         call = self._calls.set(handler=handler, key=key, failures=failures, backoff=backoff, backoff_max=backoff_max)
         return run_blocking(call)
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import inspect
 import json
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, cast
 
 from .._batch import BatchHandler
 from .._context import BatchContext
 from .._failures import DoNotRetry
+from .._hooks import Hook, call_through
 from .._json import InvalidValueError, dumps
 from .._values.codec import decode
 from .link import Json, Outcome
@@ -20,8 +21,9 @@ Settle = Callable[[Awaitable[Any]], Awaitable[Any]]
 
 
 class BundleCall:
-    def __init__(self, run: Run, handler: BatchHandler[Any, Any]) -> None:
-        self._run, self._handler = run, handler
+    def __init__(self, run: Run, handler: BatchHandler[Any, Any], hooks: Sequence[Hook]) -> None:
+        self._run, self._handler, self._hooks = run, handler, hooks
+        self._errors: dict[str, BaseException] = {}
         self._tasks: list[Json] = run.task.get("items", [run.task])
         self._outcomes: dict[str, Outcome] = {}
         """By task id."""
@@ -36,15 +38,27 @@ class BundleCall:
             except InvalidValueError as error:
                 self._fail_item(task, RefusedValueError("payload_invalid", f"Invalid payload: {error}."))
         if valid:
+            context = BatchContext(self._run, valid, self._handler.policy.get("by"))
+
+            async def call() -> Any:
+                returned = self._handler(payloads, context)
+                return await settle(returned) if inspect.isawaitable(returned) else returned
+
             try:
-                returned = self._handler(payloads, BatchContext(self._run, valid, self._handler.policy.get("by")))
-                self._take(valid, await settle(returned) if inspect.isawaitable(returned) else returned)
+                self._take(
+                    valid, await call_through(self._hooks, (context, [one.get("payload") for one in valid]), call)
+                )
             except Exception as error:
                 self._fail_call(valid, error)
         outcomes = [self._outcomes[task["taskId"]] for task in self._tasks]
         if "items" not in self._run.task:
             return outcomes[0]
         return b"\n".join(b"R" + one if isinstance(one, bytes) else b"F" + dumps(one) for one in outcomes)
+
+    def list_failures(self) -> list[tuple[Json, BaseException | None, Json]]:
+        """Returns each task without a result, with its exception and its outcome."""
+        ends = [(task, self._errors.get(task["taskId"]), self._outcomes[task["taskId"]]) for task in self._tasks]
+        return [(task, error, end) for task, error, end in ends if not isinstance(end, bytes)]
 
     def _take(self, valid: list[Json], returned: object) -> None:
         returned = [None] * len(valid) if returned is None else returned
@@ -67,6 +81,7 @@ class BundleCall:
                 self._fail_item(task, error)
 
     def _fail_item(self, task: Json, error: BaseException) -> None:
+        self._errors[task["taskId"]] = error
         self._outcomes[task["taskId"]] = {**describe_exception(error), "itemError": True}
 
     def _fail_call(self, valid: list[Json], error: Exception) -> None:
@@ -74,6 +89,7 @@ class BundleCall:
         if len(valid) == 1 or not isinstance(find_decisive(error), DoNotRetry):
             if not self._outcomes:  # Unless a task has its own failure, this one ends the attempt like any other.
                 raise error
+            self._errors |= {task["taskId"]: error for task in valid}
             self._outcomes |= {task["taskId"]: failure for task in valid}
             return
         # The halves go back to the primary, so that each further call passes the limits.

@@ -39,14 +39,14 @@ def main(descriptor: int, lifeline: int) -> None:
     sys.argv = arguments
     discovery.is_child_process = True
     try:
-        handlers = discovery.load_sources(sources)
+        handlers, hooks = discovery.load_sources(sources)
     except BaseException:
         pipe.send(0, "refuse", traceback.format_exc())
         return
     allow_deep_values()
     configure_logging(level)
     jobs = queue.SimpleQueue[Callable[[], object] | None]()
-    executor = LocalExecutor(handlers, start_job=jobs.put)
+    executor = LocalExecutor(handlers, hooks=hooks, start_job=jobs.put)
     threading.Thread(target=_serve, args=(pipe, executor, jobs), name="reeve-pipe", daemon=True).start()
     pipe.send(0, "ready")
     # On the main thread, which some libraries require.

@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from typing import NoReturn
 
 from .._errors import ReeveError, quote
+from .watch import CHANNEL, Watcher, report_load
 from .worker import CONCURRENCY, Worker
 from .worker_log import configure_logging
 
@@ -23,26 +24,16 @@ _LEVELS = {name.lower(): getattr(logging, name) for name in ("DEBUG", "INFO", "W
 
 def main(arguments: Sequence[str] | None = None) -> int:
     options = _build_parser().parse_args(arguments)
+    if options.watch and CHANNEL not in os.environ:
+        if os.name != "posix":
+            return _report(ReeveError("invalid_argument", "--watch requires Linux or macOS."), EXIT_USAGE)
+        configure_logging(_LEVELS.get(options.log_level))
+        return Watcher(sys.argv[1:] if arguments is None else arguments).run()
     # Python omits the working directory with -P and -I.
     if os.getcwd() not in sys.path:
         sys.path.insert(0, os.getcwd())
     try:
-        worker = Worker(
-            options.modules,
-            console=options.console,
-            api_key=_read_key(options.key_file),
-            tls=options.tls_ca,
-            concurrency=options.concurrency,
-            processes=options.processes,
-            queues=options.queues,
-            name=options.name,
-            fleet=options.fleet,
-            labels=dict(options.label),
-            release=options.release,
-            resources={name: _parse_amount(amount) for name, amount in options.resource},
-            drain_timeout=options.drain,
-            lease=options.lease,
-        )
+        worker = _load_worker(options)
     except ReeveError as error:
         return _report(error, EXIT_USAGE)
     configure_logging(_LEVELS.get(options.log_level))
@@ -51,6 +42,38 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except ReeveError as error:
         return _report(error, EXIT_FAILURE)
     return 0
+
+
+def _load_worker(options: argparse.Namespace) -> Worker:
+    channel = os.environ.pop(CHANNEL, None)
+    if channel is None:
+        return _create_worker(options)
+    try:
+        worker = _create_worker(options)
+    except BaseException as error:
+        report_load(int(channel), on_orphaned=None, error=error)
+        raise
+    report_load(int(channel), on_orphaned=worker.drain, error=None)
+    return worker
+
+
+def _create_worker(options: argparse.Namespace) -> Worker:
+    return Worker(
+        options.modules,
+        console=options.console,
+        api_key=_read_key(options.key_file),
+        tls=options.tls_ca,
+        concurrency=options.concurrency,
+        processes=options.processes,
+        queues=options.queues,
+        name=options.name,
+        fleet=options.fleet,
+        labels=dict(options.label),
+        release=options.release,
+        resources={name: _parse_amount(amount) for name, amount in options.resource},
+        drain_timeout=options.drain,
+        lease=options.lease,
+    )
 
 
 def exit_process(exit_code: int) -> NoReturn:
@@ -107,6 +130,7 @@ def _build_parser() -> argparse.ArgumentParser:
         metavar="DURATION",
         help="Time without a poll before the tasks are reassigned, 4s to 40s (default: 30s)",
     )
+    add("--watch", action="store_true", help="Reload the handlers when their files change, for development")
     add("--log-level", type=str.lower, choices=list(_LEVELS), help="Level of the root logger (default: info)")
     return parser
 

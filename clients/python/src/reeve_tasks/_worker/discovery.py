@@ -14,12 +14,13 @@ from typing import Any, TypeAlias, cast
 
 from .._definitions import Handler
 from .._errors import ReeveError, quote, suggest
+from .._hooks import ErrorHook, Hook, Middleware
 from .._values.decoders import find_decoder
 
-HandlerSource: TypeAlias = "Handler[Any, Any] | types.ModuleType | str"
+HandlerSource: TypeAlias = "Handler[Any, Any] | Hook | types.ModuleType | str"
 
-Sources: TypeAlias = tuple[list[str], dict[str, tuple[str, str]]]
-"""The modules to import in this order, and the module and variable of each handler. A script is given by its path."""
+Sources: TypeAlias = tuple[list[str], dict[str, tuple[str, str]], list[tuple[str, str]]]
+"""The modules to import in order, and the module and variable of each handler and hook. A script has its path."""
 
 is_child_process = False
 
@@ -32,36 +33,49 @@ def invalid_options(message: str, advice: str | None = None) -> ReeveError:
 
 
 class Catalog:
-    """The handlers of a worker."""
+    """The handlers, the middleware and the error hooks of a worker."""
 
     def __init__(self, sources: Iterable[HandlerSource]) -> None:
         self.handlers: dict[str, Handler[Any, Any]] = {}
+        self.hooks: list[Hook] = []
         self._modules: list[types.ModuleType] = []
         for source in sources:
             for handler in self._find(source):
                 self._add(handler)
         if not self.handlers:
             raise invalid_options("The worker has no handlers.", "Pass handlers, or the modules that declare them.")
+        awaiting = next((one for one in self.hooks if isinstance(one, Middleware) and one.is_async), None)
+        blocking = next((one for one in self.handlers.values() if not one.is_async), None)
+        if awaiting is not None and blocking is not None:
+            message = (
+                f"The async middleware {quote(awaiting.function)} cannot wrap the `def` handler {blocking.name!r}."
+            )
+            raise invalid_options(message, "Declare the middleware with `def`, which wraps both kinds.")
 
     def locate(self) -> Sources:
-        """Raises `worker_options_invalid` for a handler that a child process cannot import."""
-        places: dict[str, tuple[str, str]] = {}
-        for name, handler in self.handlers.items():
-            candidates = [*self._modules, sys.modules.get(handler.function.__module__), sys.modules["__main__"]]
-            found = [
-                (_name_module(module), variable)
-                for module in candidates
-                if module is not None
-                for variable, value in vars(module).items()
-                if value is handler
-            ]
-            if not found or not found[0][0]:
-                advice = "With `processes`, declare each handler at the top level of a module."
-                raise invalid_options(f"A child process cannot import the handler {name!r}.", advice)
-            places[name] = found[0]
-        return [_name_module(module) for module in self._modules], places
+        """Raises `worker_options_invalid` for a handler or hook that a child process cannot import."""
+        places = {name: self._locate(one, f"handler {name!r}") for name, one in self.handlers.items()}
+        hooks = [self._locate(one, f"hook {quote(one.function)}") for one in self.hooks]
+        return [_name_module(module) for module in self._modules], places, hooks
+
+    def _locate(self, declared: Handler[Any, Any] | Hook, subject: str) -> tuple[str, str]:
+        candidates = [*self._modules, sys.modules.get(declared.function.__module__), sys.modules["__main__"]]
+        found = [
+            (_name_module(module), variable)
+            for module in candidates
+            if module is not None
+            for variable, value in vars(module).items()
+            if value is declared
+        ]
+        if not found or not found[0][0]:
+            advice = "With `processes`, declare it at the top level of a module."
+            raise invalid_options(f"A child process cannot import the {subject}.", advice)
+        return found[0]
 
     def _find(self, source: object) -> list[Handler[Any, Any]]:
+        if isinstance(source, Middleware | ErrorHook):
+            self.hooks = list(dict.fromkeys([*self.hooks, source]))
+            return []
         if isinstance(source, Handler):
             return [cast("Handler[Any, Any]", source)]
         if not isinstance(source, str | types.ModuleType):
@@ -73,9 +87,11 @@ class Catalog:
         members: dict[str, Any] = {
             key: value for key, value in vars(module).items() if issubclass(type(value), Handler)
         }
+        hooks = [value for value in vars(module).values() if type(value) in (Middleware, ErrorHook)]
+        self.hooks = list(dict.fromkeys([*self.hooks, *hooks]))
         wanted: Iterable[str] = [variable] if variable else getattr(module, "__all__", members)
         found = [members[key] for key in wanted if key in members]
-        if found:
+        if found or (hooks and not variable and not members):
             return found
         if variable:
             message = f"The module {module.__name__!r} has no handler {quote(variable)}."
@@ -99,12 +115,13 @@ class Catalog:
             raise invalid_options(f"The handler {name!r} has an unsupported annotation: {error}") from error
 
 
-def load_sources(sources: Sources) -> dict[str, Handler[Any, Any]]:
-    modules, places = sources
+def load_sources(sources: Sources) -> tuple[dict[str, Handler[Any, Any]], list[Hook]]:
+    modules, places, hooks = sources
     _set_up_django()
     for name in modules:
         _import_located(name)
-    return {name: getattr(_import_located(module), variable) for name, (module, variable) in places.items()}
+    handlers = {name: getattr(_import_located(module), variable) for name, (module, variable) in places.items()}
+    return handlers, [getattr(_import_located(module), variable) for module, variable in hooks]
 
 
 def _import_given(text: str) -> types.ModuleType:

@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 import sys
 import threading
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from concurrent.futures import Future
 from typing import Any
 
 from .._definitions import Handler
+from .._hooks import Hook
 from .django_connections import close_django_connections, own_django_connections
 from .event_loop import HandlerLoop
 from .execute import execute_async, execute_sync
@@ -28,10 +29,11 @@ class LocalExecutor:
         self,
         handlers: Mapping[str, Handler[Any, Any]],
         *,
+        hooks: Sequence[Hook] = (),
         loop: asyncio.AbstractEventLoop | None = None,
         start_job: Callable[[Callable[[], object]], None] | None = None,
     ) -> None:
-        self._handlers, self._given_loop = handlers, loop
+        self._handlers, self._hooks, self._given_loop = handlers, hooks, loop
         self._start_job = start_job or Threads("reeve-handler").start
         self._loop: HandlerLoop | None = None
         self._lock = threading.Lock()
@@ -71,7 +73,7 @@ class LocalExecutor:
 
         async def execute() -> Outcome:
             on_offload.set(offloads.track)
-            return await execute_async(run, handler)
+            return await execute_async(run, handler, self._hooks)
 
         self._get_loop().start(run, execute, lambda task: offloads.outlast(lambda: _settle(run, task)))
 
@@ -84,7 +86,7 @@ class LocalExecutor:
                 return await awaitable
 
         try:
-            outcome = execute_sync(run, handler, lambda awaitable: self._get_loop().wait(run, settle(awaitable)))
+            outcome = execute_sync(run, handler, lambda one: self._get_loop().wait(run, settle(one)), self._hooks)
         except BaseException as error:  # From a logging filter or a span processor of the application.
             outcome = describe_exception(error)
         close_django_connections()

@@ -19,6 +19,7 @@ from .._definitions import Handler
 from .._durations import Duration, to_ms, to_seconds
 from .._encryption.keyring import Encryption, open_keyring
 from .._errors import quote
+from .._hooks import ErrorHook, Middleware
 from .._http.target import parse_target
 from .._options import without_none
 from . import discovery
@@ -38,7 +39,8 @@ LEASE_MS_MIN, LEASE_MS_MAX = 4_000, 40_000
 class Worker:
     """Takes tasks from a console, and runs their handlers.
 
-    `handlers` are handlers, modules or names of modules. It runs `concurrency` tasks at once in this process, or one
+    `handlers` are handlers, middleware and error hooks, or the modules that have them, also by name.
+    It runs `concurrency` tasks at once in this process, or one
     in each of `processes` child processes, which can be killed. `queues` defaults to `default` and the queues of the
     handlers. `console` defaults to REEVE_CONSOLE, and `release` to REEVE_RELEASE. `drain_timeout` is how long a
     shutdown waits for running tasks. Without a poll for `lease`, 4 to 40 seconds, the tasks are reassigned.
@@ -71,10 +73,11 @@ class Worker:
             raise invalid_options(f"Invalid lease {quote(lease)}.", "Use 4 to 40 seconds.")
         self._drain_seconds = to_seconds(drain_timeout, "drain_timeout")
         # Import the handlers first, because a module may set environment variables that the options below read.
-        catalog = Catalog([handlers] if isinstance(handlers, str | Handler | types.ModuleType) else handlers)
+        is_single = isinstance(handlers, str | Handler | Middleware | ErrorHook | types.ModuleType)
+        catalog = Catalog([handlers] if is_single else handlers)
         self._target = parse_target(console, api_key=api_key, tls=tls, headers=headers)
         self._keyring = keyring = open_keyring(encryption)
-        self._handlers = catalog.handlers
+        self._handlers, self._hooks = catalog.handlers, catalog.hooks
         self._sources = None if processes is None else catalog.locate()
         self._registration = without_none(
             handlers=list(self._handlers),
@@ -173,7 +176,7 @@ class Worker:
 
     def _open_executor(self, stack: contextlib.ExitStack, loop: asyncio.AbstractEventLoop | None) -> Executor:
         if self._sources is None:
-            return stack.enter_context(contextlib.closing(LocalExecutor(self._handlers, loop=loop)))
+            return stack.enter_context(contextlib.closing(LocalExecutor(self._handlers, hooks=self._hooks, loop=loop)))
         from .processes import ProcessExecutor  # Producers need none of its imports.
 
         pool = ProcessExecutor(

@@ -37,6 +37,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
 export const RUNNERS: Readonly<Record<string, string>> = {
   'runner/handlers-main': 'apps/worker/src/runner/handlers-main.ts',
   'runner/commands-main': 'apps/worker/src/runner/commands-main.ts',
+  'runner/replay-main': 'apps/worker/src/runner/replay-main.ts',
   'runner/check-main': 'apps/worker/src/runner/check-main.ts',
   'runner/watchdog': 'apps/worker/src/runner/watchdog.ts',
 };

@@ -150,6 +150,7 @@ const TASKS: readonly CommandRow[] = [
   ['tasks find', ALL, '--handler nothing --unique none', { exitCode: 3 }],
   ['tasks get', ALL, '{waiting}'],
   ['tasks logs', ALL, '{done}'],
+  ['tasks replay', ALL, '{done} {files}/handlers.mjs', { exitCode: 2 }],
   ['tasks stream', ALL, '{done}'],
   ['tasks watch', ALL, '{done}'],
   ['tasks start', 'mo', '{waiting}'],

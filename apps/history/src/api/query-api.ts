@@ -96,6 +96,7 @@ export class QueryApi {
     const handlers: Handlers = {
       get: (request) => dropDeleted(() => reader.get(request)),
       runs: (request) => dropDeleted(() => reader.runs(request)),
+      journal: (request) => dropDeleted(() => reader.journal(request)),
       list: (request) => dropDeleted(() => reader.list(request)),
       log: async (request) => ((await readDeleted()).has(request.taskId) ? {} : reader.log(request)),
       statistics: (request) => reader.statistics(request),

@@ -57,6 +57,7 @@ const auditQuery = z.strictObject({
 export const REQUESTS: { readonly [Call in keyof HistoryCalls]: z.ZodType<HistoryCalls[Call]['request']> } = {
   get: z.strictObject({ taskIds: z.array(taskId).max(VALUES_MAX) }),
   runs: z.strictObject({ taskId }),
+  journal: z.strictObject({ taskId }),
   list: z.strictObject({
     filter: filter.exactOptional(),
     limit: z.int().min(1).max(1_000),

@@ -2,7 +2,15 @@ import { chunk, eachLimited, ignoreCodes } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
 import type { ArchivedStep, ArchivedTries } from '@reeve/task-index';
 import { existAll, readAll, readJournal, runNumber, toSpecResult } from '@reeve/task-store';
-import { decodeStatus, type JournalEntry, type Layout, RecordError, type TaskId, type TaskStatus } from '@reeve/tasks';
+import {
+  decodeStatus,
+  isWorkflow,
+  type JournalEntry,
+  type Layout,
+  RecordError,
+  type TaskId,
+  type TaskStatus,
+} from '@reeve/tasks';
 import { cutText } from '@reeve/tasks/encrypted';
 import { isStepEntry } from '@reeve/tasks/journal';
 import type { NewRun } from '../database/rows.ts';
@@ -19,6 +27,8 @@ const BYTES_MAX = 4 * 1024 * 1024;
 /** A denied read is repeated for this long, because new roles may not have reached the znode yet. */
 const DENIED_MS_MAX = 60_000;
 const STEPS_MAX = 1_000;
+/** A larger journal is not archived, so its task cannot be replayed. */
+const JOURNAL_BYTES_MAX = 256 * 1024;
 const STEP_MESSAGE_MAX = 200;
 
 export interface BatchSource {
@@ -141,13 +151,14 @@ function ignoreRecordError(error: unknown): undefined {
 
 async function readSteps(
   { client, layout }: BatchSource,
-  { taskId }: NewRun,
-): Promise<Pick<NewRun, 'steps' | 'stepTries'> | undefined> {
+  { taskId, spec }: NewRun,
+): Promise<Pick<NewRun, 'steps' | 'stepTries' | 'journal'> | undefined> {
   const journal = await readJournal(client, { layout, taskId }).catch(ignoreCodes('no_auth')).catch(ignoreRecordError);
   if (journal === undefined) return undefined;
   const entries = journal.entries.filter(isStepEntry).slice(-STEPS_MAX);
   const stepTries = entries.filter(({ failedTries, lastTry }) => failedTries ?? lastTry).map(toTries);
-  return { steps: entries.map(toStep), ...(stepTries.length > 0 && { stepTries }) };
+  const isKept = !isWorkflow(spec) && Buffer.byteLength(JSON.stringify(journal)) <= JOURNAL_BYTES_MAX;
+  return { steps: entries.map(toStep), ...(stepTries.length > 0 && { stepTries }), ...(isKept && { journal }) };
 }
 
 function toTries({ name, failedTries, lastTry }: JournalEntry): ArchivedTries {

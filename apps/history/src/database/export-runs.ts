@@ -1,7 +1,7 @@
 import type { ExportedRun, HistoryCalls } from '@reeve/task-index';
 import { OUTCOMES, type TaskId } from '@reeve/tasks';
 import { type Sql, toList } from './driver.ts';
-import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from './rows.ts';
+import { STORED_RUN_COLUMNS, type StoredJournalRun, type StoredRun, toReplayableRun } from './rows.ts';
 
 const TASKS_MAX = 500;
 const PAGE_BYTES = 2 * 1024 * 1024;
@@ -32,13 +32,16 @@ export async function exportRuns(
   const where = `namespace = ? AND task_id IN ${toList(owners)}
     AND (task_id || '' <> ? OR run + 0 >= ?) AND (task_id || '' <> ? OR run + 0 <= ?)`;
   const values = [namespace, ...owners, first.task_id, first.run, last.task_id, last.run];
-  const rows = await sql.query<StoredRun>(`SELECT ${STORED_RUN_COLUMNS} FROM reeve_runs WHERE ${where}`, values);
+  const rows = await sql.query<StoredJournalRun>(
+    `SELECT ${STORED_RUN_COLUMNS}, journal FROM reeve_runs WHERE ${where}`,
+    values,
+  );
   const logs = await sql.query<Key & ExportedRun['logs'][number]>(
     `SELECT task_id, run, attempt, state, bytes, text FROM reeve_logs WHERE ${where}`,
     values,
   );
   const runs = rows.sort(compareKeys).map((row) => ({
-    ...toArchivedRun(row),
+    ...toReplayableRun(row),
     logs: logs
       .filter((log) => compareKeys(log, row) === 0)
       .map(({ attempt, state, bytes, text }) => ({ attempt, state, bytes, text }))

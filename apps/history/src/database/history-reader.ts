@@ -3,7 +3,7 @@ import { readAggregates } from './aggregates.ts';
 import type { Driver } from './driver.ts';
 import { exportRuns } from './export-runs.ts';
 import { listRuns, readLatestRuns } from './list-runs.ts';
-import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from './rows.ts';
+import { STORED_RUN_COLUMNS, type StoredJournalRun, type StoredRun, toArchivedRun, toReplayableRun } from './rows.ts';
 
 const RUNS_MAX = 20;
 /** The earliest finish time of a namespace. Unlike `min()`, this form always reads one index entry. */
@@ -38,6 +38,14 @@ export class HistoryReader {
     );
     const listLogs = (run: number) => logs.filter((log) => log.run === run).map(({ run: _, ...log }) => log);
     return { runs: rows.map((row) => ({ ...toArchivedRun(row), logs: listLogs(row.run) })) };
+  }
+
+  async journal({ taskId }: Request<'journal'>): Response<'journal'> {
+    const rows = await this.#driver.query<StoredJournalRun>(
+      `SELECT ${STORED_RUN_COLUMNS}, journal FROM reeve_runs WHERE namespace = ? AND task_id = ? ORDER BY run DESC LIMIT 1`,
+      [this.#namespace, taskId],
+    );
+    return { runs: rows.map(toReplayableRun) };
   }
 
   list(request: Request<'list'>): Response<'list'> {

@@ -1,9 +1,9 @@
-import { type ArchivedLog, type ArchivedRun, payloadSearchText, toCause } from '@reeve/task-index';
+import { type ArchivedLog, type ArchivedRun, payloadSearchText, type ReplayableRun, toCause } from '@reeve/task-index';
 import { findPayloadBlob, findRetainMs, programName, RETAIN_GRACE_MS, type TaskId } from '@reeve/tasks';
 import { toStorable } from './driver.ts';
 
 /** A finished run as the archiver read it. */
-export interface NewRun extends ArchivedRun {
+export interface NewRun extends ReplayableRun {
   /** When a manual retry started this run. */
   readonly rerunAt?: number | undefined;
   readonly logs?: readonly (ArchivedLog & { readonly text: string })[];
@@ -17,6 +17,10 @@ export interface StoredRun {
   readonly status: string;
   readonly steps: string | null;
   readonly step_tries: string | null;
+}
+
+export interface StoredJournalRun extends StoredRun {
+  readonly journal: string | null;
 }
 
 export const STORED_RUN_COLUMNS = 'task_id, run, spec, status, steps, step_tries';
@@ -37,13 +41,17 @@ function toColumn(text: string | undefined): string | null {
 }
 
 /** Returns the row of `reeve_runs`. JSON escapes the characters that a text column cannot hold. */
-export function toRunRow(namespace: string, { taskId, run, spec, status, steps, stepTries, logs = [] }: NewRun) {
+export function toRunRow(
+  namespace: string,
+  { taskId, run, spec, status, steps, stepTries, journal, logs = [] }: NewRun,
+) {
   const { work } = spec;
   const searchText = toStorable(payloadSearchText(spec));
   const [specText, statusText] = [JSON.stringify(spec), JSON.stringify(status)];
   const stepsText = steps === undefined ? null : JSON.stringify(steps);
   const triesText = stepTries === undefined ? null : JSON.stringify(stepTries);
-  const stored = [searchText, specText, statusText, stepsText, triesText];
+  const journalText = journal === undefined ? null : JSON.stringify(journal);
+  const stored = [searchText, specText, statusText, stepsText, triesText, journalText];
   for (const { text } of logs) stored.push(text);
   const overhead = RUN_BYTES + TAG_BYTES * Object.keys(spec.tags ?? {}).length;
   return {
@@ -75,6 +83,7 @@ export function toRunRow(namespace: string, { taskId, run, spec, status, steps, 
     status: statusText,
     steps: stepsText,
     step_tries: triesText,
+    journal: journalText,
   };
 }
 
@@ -125,4 +134,8 @@ export function toArchivedRun({ task_id, run, spec, status, steps, step_tries }:
     ...(steps !== null && { steps: JSON.parse(steps) }),
     ...(step_tries !== null && { stepTries: JSON.parse(step_tries) }),
   };
+}
+
+export function toReplayableRun(row: StoredJournalRun): ReplayableRun {
+  return { ...toArchivedRun(row), ...(row.journal !== null && { journal: JSON.parse(row.journal) }) };
 }

@@ -76,6 +76,7 @@ function listMigrations(kind: Driver['kind']): readonly (readonly string[])[] {
     ['ALTER TABLE reeve_blobs ADD COLUMN given_up INTEGER'],
     ['ALTER TABLE reeve_runs ADD COLUMN step_tries TEXT'],
     listAuditStatements(key),
+    ['ALTER TABLE reeve_runs ADD COLUMN journal TEXT'],
   ];
 }
 

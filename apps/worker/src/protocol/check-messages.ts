@@ -1,5 +1,6 @@
 /* The messages between a release check and the process that has loaded the new code. Each side sends them in lists. */
 import type { CheckedTask, ChildState, LoadedRelease, Verdict } from '@reeve/execution/release-check';
+import type { ReplayReport } from '@reeve/execution/release-report';
 import type { TaskId } from '@reeve/tasks';
 
 /** The pipe whose end makes the process kill itself. */
@@ -24,6 +25,20 @@ export type FromChecker =
   | { readonly kind: 'failed'; readonly taskId: TaskId; readonly message: string }
   | { readonly kind: 'read_child'; readonly call: number; readonly taskId: TaskId }
   | { readonly kind: 'verdict'; readonly taskId: TaskId; readonly verdict: Verdict };
+
+/** The messages of `reeve tasks replay`, which are sent singly. */
+export type ToReplay =
+  | {
+      readonly kind: 'replay';
+      readonly modules: readonly string[];
+      readonly task: CheckedTask;
+      readonly runsSteps: boolean;
+    }
+  | Extract<ToChecker, { kind: 'child' }>;
+
+export type FromReplay =
+  | { readonly kind: 'report'; readonly report: ReplayReport }
+  | Extract<FromChecker, { kind: 'unloadable' | 'read_child' }>;
 
 /** Returns a function that sends the messages of one turn of the event loop together. */
 export function batchMessages<Message>(send: (messages: readonly Message[]) => void): (message: Message) => void {

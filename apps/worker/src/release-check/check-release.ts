@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
 import { onAbort } from '@reeve/base/signals';
 import { type CheckTasksOptions, checkTasks } from '@reeve/execution/release-check';
-import type { ReleaseReport, ReleaseSelection } from '@reeve/execution/release-report';
+import type { ReleaseReport, ReleaseSelection, ReplayReport } from '@reeve/execution/release-report';
 import { CheckerSupervisor } from './checker-supervisor.ts';
+import { type RunReplayOptions, replayInProcess } from './run-replay.ts';
 
 export { withReadSession } from '@reeve/execution/release-check';
 
@@ -15,9 +16,7 @@ export interface ReleaseCheckOptions extends ReleaseSelection, Pick<CheckTasksOp
 /** Loads handler modules as a worker does, and replays the unfinished durable tasks of a namespace on them. */
 export async function runReleaseCheck(options: ReleaseCheckOptions): Promise<ReleaseReport> {
   const { handlers, replayTimeoutMs: timeoutMs = REPLAY_TIMEOUT_MS, namespace, signal } = options;
-  // Handlers do not inherit credentials from a worker either.
-  const { REEVE_AUTH: _, REEVE_HISTORY_DATABASE: __, ...inherited } = process.env;
-  const env = { ...inherited, REEVE_NAMESPACE: namespace, REEVE_CHECK_RELEASE: '1' };
+  const env = { ...toHandlerEnv(namespace), REEVE_CHECK_RELEASE: '1' };
   const runner = new CheckerSupervisor({ modules: handlers.map((file) => resolve(file)), timeoutMs, env });
   const unsubscribe = signal && onAbort(signal, () => runner.kill());
   try {
@@ -29,4 +28,17 @@ export async function runReleaseCheck(options: ReleaseCheckOptions): Promise<Rel
     await runner.stop();
     unsubscribe?.();
   }
+}
+
+/** Loads handler modules as a worker does, and runs one task on them from its records. */
+export function runReplay(
+  options: Omit<RunReplayOptions, 'env'> & { readonly namespace: string },
+): Promise<ReplayReport> {
+  return replayInProcess({ ...options, env: { ...toHandlerEnv(options.namespace), REEVE_REPLAY: '1' } });
+}
+
+/** Handlers do not inherit credentials from a worker either. */
+function toHandlerEnv(namespace: string): NodeJS.ProcessEnv {
+  const { REEVE_AUTH: _, REEVE_HISTORY_DATABASE: __, ...inherited } = process.env;
+  return { ...inherited, REEVE_NAMESPACE: namespace };
 }

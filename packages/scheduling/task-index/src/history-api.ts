@@ -1,4 +1,4 @@
-import type { Declarations, JournalEntry, Outcome, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
+import type { Declarations, JournalEntry, JournalRecord, Outcome, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 import type { AuditEnds, AuditListing, AuditQuery } from '@reeve/tasks/audit';
 import type { IndexFilter } from './index-filter.ts';
 import type { Aggregate } from './statistics/aggregate.ts';
@@ -38,8 +38,13 @@ export interface ArchivedRun {
   readonly stepTries?: readonly ArchivedTries[];
 }
 
+/** A run with the journal of its durable handler, unless that was too large. It has the results of the steps. */
+export interface ReplayableRun extends ArchivedRun {
+  readonly journal?: { readonly record: JournalRecord; readonly entries: readonly JournalEntry[] };
+}
+
 /** A run with everything that history has about it. */
-export interface ExportedRun extends ArchivedRun {
+export interface ExportedRun extends ReplayableRun {
   readonly logs: readonly (ArchivedLog & { readonly text: string })[];
 }
 
@@ -59,6 +64,11 @@ export interface HistoryCalls {
   readonly get: {
     readonly request: { readonly taskIds: readonly TaskId[] };
     readonly response: { readonly runs: readonly ArchivedRun[] };
+  };
+  /** The latest run of a task, if it has one. */
+  readonly journal: {
+    readonly request: { readonly taskId: TaskId };
+    readonly response: { readonly runs: readonly ReplayableRun[] };
   };
   /** The latest 20 runs of a task, newest first, each with the list of its full logs. */
   readonly runs: {

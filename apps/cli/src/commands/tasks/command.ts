@@ -2,6 +2,7 @@ import type { FindQuery } from '@reeve/sdk';
 import { type Command, Option } from 'commander';
 import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
 import { duration } from '../../input/duration.ts';
+import { withEnvFile } from '../../input/env-file.ts';
 import { queueName } from '../../input/names.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { withSettings } from '../../settings.ts';
@@ -32,6 +33,7 @@ export function addTasks(program: Command, act: Act): void {
   addStart(tasks, act);
   addSignal(tasks, act);
   addRetry(tasks, act);
+  addReplay(tasks, act);
   addMove(tasks, act);
   addRepin(tasks, act);
   addDelete(tasks, act);
@@ -96,6 +98,33 @@ function addGet(tasks: Command, act: Act): void {
         if (part === undefined) return (await import('./get-task.ts')).getTask(context, id);
         return (await import('./get-value.ts')).getValue(context, id, part);
       }),
+    );
+}
+
+function addReplay(tasks: Command, act: Act): void {
+  const command = tasks
+    .command('replay')
+    .summary('Run a task on local code, from its recorded steps')
+    .description(
+      'Run a live or archived task on local code, from its recorded steps. It writes nothing to the cluster, and stops before the first step without a record.',
+    )
+    .addArgument(nameArgument('task', '<id>', 'Task id'))
+    .argument('<files...>', 'JavaScript or TypeScript modules that export its handler')
+    .option('--run', 'Run the steps without a record, or a plain handler, with their real side effects')
+    .option('--from <step>', 'Ignore the records of this step and of all later calls')
+    .option('--inspect', 'Wait for a debugger before loading the files')
+    .option(
+      '--inspect-port <port>',
+      'Port of the debugger, on 127.0.0.1 (default: 9229)',
+      wholeNumber({ min: 0, max: 65_535 }),
+    );
+  withSettings(withEnvFile(command))
+    .addHelpText(
+      'after',
+      examples('reeve tasks replay 01a1f9d8-ea13-7650-9fc1-40191144f53a handlers.ts --from charge --run --inspect'),
+    )
+    .action((id: string, files: readonly string[], raw: object, self: Command) =>
+      act(self, async (context) => (await import('./replay-task.ts')).replayTask(context, { ...raw, id, files })),
     );
 }
 

@@ -1,13 +1,12 @@
 import { chunk, type Deferred, deferred, messageOf } from '@reeve/base';
 import type { ClientTls, Coordination } from '@reeve/client';
-import { decryptRecord, type EncryptionOptions, type Keys, openKeyring } from '@reeve/sdk/encryption';
+import { type EncryptionOptions, type Keys, openKeyring } from '@reeve/sdk/encryption';
 import { ReeveError } from '@reeve/sdk/in-handler';
 import { BlobClient, BlobError, listFolders, readAll, toRecordResult } from '@reeve/task-store';
-import { decodeWorker, findEntryBlob, findPayloadBlob, findValue, Layout, type TaskId, withInput } from '@reeve/tasks';
-import { decryptEntry } from '../encryption/decrypt-inputs.ts';
-import { JournalValues } from '../values/journal-values.ts';
+import { decodeWorker, findValue, Layout, type TaskId } from '@reeve/tasks';
 import type { CheckedTask, ReadChild } from './checked-task.ts';
 import { ChildReader } from './child-reader.ts';
+import { loadValues } from './load-values.ts';
 import type { ReleaseReport, ReleaseSelection } from './release-report.ts';
 import { type LoadedRelease, ReleaseScope } from './release-scope.ts';
 import { ReportBuilder } from './report-builder.ts';
@@ -170,22 +169,9 @@ class Scan {
   }
 
   async #replay(task: CheckedTask): Promise<Verdict> {
-    const { runner, blobs, keys, signal = new AbortController().signal } = this.#options;
-    const { taskId, spec, journal } = task;
-    const blob = findPayloadBlob(spec.work);
     try {
-      const work = blob === undefined ? spec.work : withInput(spec.work, await blobs.load(blob, { signal }));
-      const hasBlobs = journal?.entries.some(findEntryBlob) === true;
-      const entries = hasBlobs
-        ? await new JournalValues(blobs, taskId).load(journal.entries, signal)
-        : journal?.entries;
-      const decrypted = entries && (await Promise.all(entries.map((entry) => decryptEntry(keys, entry))));
-      const verdict = runner.check({
-        ...task,
-        spec: { ...spec, work: await decryptRecord(keys, work, 'throw') },
-        journal: journal && decrypted && { ...journal, entries: decrypted },
-      });
-      return spec.encryptionKeyId === undefined ? verdict : Promise.resolve(verdict).then(withoutQuotes);
+      const verdict = this.#options.runner.check(await loadValues(task, this.#options));
+      return task.spec.encryptionKeyId === undefined ? verdict : Promise.resolve(verdict).then(withoutQuotes);
     } catch (error) {
       if (!(error instanceof BlobError || error instanceof ReeveError)) throw error;
       return toUnchecked(messageOf(error));

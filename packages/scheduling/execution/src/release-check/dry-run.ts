@@ -3,9 +3,10 @@ import { type Deferred, deferred } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
-import type { AttemptResult, JournalEntry, RetryPolicy } from '@reeve/tasks';
-import { toChildEntryName, toChildLabel, toStepLabel } from '@reeve/tasks/journal';
+import type { AttemptResult, JournalEntry, RetryPolicy, TaskError } from '@reeve/tasks';
+import { toChildEntryName, toChildLabel, toStepLabel, toUndoName } from '@reeve/tasks/journal';
 import { decideWait, isOpenWait } from '@reeve/tasks/waits';
+import { toSuspension } from '../attempt/attempt-result.ts';
 import type { HandlerMessage, RunMessage } from '../attempt/messages.ts';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
@@ -33,6 +34,9 @@ export interface DryRunOptions {
   readonly journal: CheckedJournal;
   readonly retry: RetryPolicy;
   readonly readChild: ReadChild;
+  /** Whether new steps run. An undo never does. */
+  readonly runsSteps?: boolean;
+  readonly onOutput?: (text: string) => void;
 }
 
 /**
@@ -41,6 +45,12 @@ export interface DryRunOptions {
  */
 export class DryRun {
   readonly children: DryChildren;
+  /** The steps that have run, by name. */
+  readonly ran = new Map<string, { readonly name: string; readonly error?: TaskError | undefined }>();
+  /** The first step or request that it has not carried out. */
+  held: Pick<NewCall, 'kind' | 'name'> | undefined;
+  /** How the handler has ended, before any undo. */
+  ending: AttemptResult | undefined;
   readonly #options: DryRunOptions;
   readonly #attempt: RunningAttempt;
   readonly #now = Date.now();
@@ -73,7 +83,10 @@ export class DryRun {
       taskId: message.taskId,
       journal,
       readChild: (taskId) => this.#track(readChild(taskId)),
-      onNewCall: (call) => this.#onNewCall(call),
+      onNewCall: (call) => {
+        this.held ??= call;
+        this.#onNewCall(call);
+      },
       onAwait: (taskId) => this.#onCall(toResultId(taskId)),
     });
     this.#attempt = new RunningAttempt(message, {
@@ -97,6 +110,7 @@ export class DryRun {
     const handlers = new Map([[attempt.handler, { ...this.#options.handler, onFailure: undefined, replayHooks }]]);
     void Promise.resolve(attempt.result()).then((result) => {
       this.#result = result;
+      this.ending ??= result;
       this.#notify();
     });
     runAsAttempt(attempt, () => runHandler(attempt, handlers));
@@ -216,8 +230,16 @@ export class DryRun {
           const unsubscribe = onAbort(signal, end);
           this.#pauses.add(end);
         }),
-      runStep: async ({ name }) => {
+      runStep: async ({ name }, run) => {
         this.#onNewCall({ kind: 'step', name });
+        if (this.#options.runsSteps === true && !name.startsWith(toUndoName(''))) {
+          this.ran.set(name, { name });
+          const running = (async () => run())();
+          void this.#track(running.catch(() => {}));
+          return running;
+        }
+        this.held ??= { kind: 'step', name };
+        this.#notify();
         await this.#stopped.promise;
         // Ends the held step with a misuse error, because that never runs the handler's `catch` blocks.
         throw misuse('step_invalid', STOPPED.message);
@@ -239,7 +261,13 @@ export class DryRun {
       cancellation: isCancelled ? CANCELLED : NOT_CANCELLED,
       now: () => now,
       load: async () => ({ entries, retry, run: record.firstRun, hasSchema: record.hasSchema, author: record }),
-      record: async (entry) => onEntry(entry),
+      record: async (entry) => {
+        const { name, error } = entry;
+        if (this.ran.has(name)) this.ran.set(name, { name, error });
+        const failure = findFinalFailure([entry]);
+        if (failure !== undefined) this.ending ??= { kind: 'failed', error: failure.error, retry: 'never' };
+        onEntry(entry);
+      },
       receive: async (entry, { otherwise } = {}) => {
         onEntry(entry);
         return decideWait(entry, { answer: undefined, signals: [], now, otherwise })?.decided;
@@ -249,7 +277,10 @@ export class DryRun {
         if (until <= now || signal?.aborted === true) return this.#track(nextTurn());
         return new Promise((resolve) => signal && onAbort(signal, resolve));
       },
-      suspend: () => this.#attempt.end({ kind: 'succeeded', result: undefined }),
+      suspend: (wake) => {
+        this.ending ??= toSuspension(wake);
+        this.#attempt.end({ kind: 'succeeded', result: undefined });
+      },
     };
   }
 
@@ -257,6 +288,7 @@ export class DryRun {
     const { n } = message;
     // The sender registers for the reply after it has sent the message.
     await RESOLVED;
+    if (message.kind === 'output') for (const { text } of message.pieces) this.#options.onOutput?.(text);
     if (message.kind === 'flush') this.#attempt.receive({ kind: 'flushed', n, failure: undefined });
     if (message.kind === 'save') this.#attempt.receive({ kind: 'saved', n, answer: 'saved' });
     if (message.kind !== 'ask') return;
@@ -264,8 +296,14 @@ export class DryRun {
     const known = await this.children.answer(request);
     // A wait for an unfinished child can stay unanswered. Any other request blocks the suspension, so it fails when the
     // run stops.
-    if (known === undefined && request.do === 'finished') return;
-    if (known === undefined) await this.#stopped.promise;
+    if (known === undefined && request.do === 'finished') {
+      this.held ??= { kind: 'result', name: request.taskId };
+      return;
+    }
+    if (known === undefined) {
+      this.held ??= { kind: 'change', name: request.do };
+      await this.#stopped.promise;
+    }
     this.#attempt.receive({ kind: 'answer', n, call, answer: known ?? STOPPED });
   }
 }

@@ -4,4 +4,5 @@ export type { CheckedTask, ChildState, ReadChild } from './checked-task.ts';
 export { withReadSession } from './read-session.ts';
 export { toRecordedCalls } from './recorded-calls.ts';
 export type { LoadedRelease } from './release-scope.ts';
+export { type ReplaySourceOptions, readReplaySource } from './replay-source.ts';
 export { toUnchecked, toVerdict, type Verdict } from './verdict.ts';

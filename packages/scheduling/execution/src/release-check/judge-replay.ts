@@ -75,9 +75,12 @@ export function judgeReplay(replay: ObservedReplay): Verdict {
   if (divergence !== undefined) return divergence;
   const undoable = unreached.find(({ isUndoable }) => isUndoable === true);
   if (undoable !== undefined)
-    return toVerdict('undo_unreached', `would not reach the recorded ${describe(undoable)}, and so could not undo it`);
+    return toVerdict(
+      'undo_unreached',
+      `would not reach the recorded ${describeCall(undoable)}, and so could not undo it`,
+    );
   if (lostUndo !== undefined)
-    return toVerdict('undo_unreached', `would lose the undo of the recorded ${describe(lostUndo)}`);
+    return toVerdict('undo_unreached', `would lose the undo of the recorded ${describeCall(lostUndo)}`);
   if (isUndoing) return UNCHANGED;
   if (droppedSignal !== undefined) {
     const { wait, signal } = droppedSignal;
@@ -96,13 +99,15 @@ export function judgeReplay(replay: ObservedReplay): Verdict {
   if (work !== undefined)
     return toVerdict(
       'step_skipped',
-      `would skip the recorded ${describe(work)}, and repeat it if it has moved under a new name`,
+      `would skip the recorded ${describeCall(work)}, and repeat it if it has moved under a new name`,
     );
   // The old code may throw here as well: the task may be about to fail, or be waiting for a retry.
   const thrown = findThrown(replay);
   if (thrown !== undefined) return toVerdict('throws_later', 'would throw after the last recorded call', thrown);
   const [skipped] = unreached;
-  return skipped === undefined ? UNCHANGED : toVerdict('call_skipped', `would skip the recorded ${describe(skipped)}`);
+  return skipped === undefined
+    ? UNCHANGED
+    : toVerdict('call_skipped', `would skip the recorded ${describeCall(skipped)}`);
 }
 
 /** A call that is added in front of `changed()` looks the same as the first call of the old branch, so the message covers both. */
@@ -132,20 +137,20 @@ function findDivergence(replay: ObservedReplay, unreached: readonly RecordedCall
     const verb = call.kind === 'step' ? 'run' : call.kind === 'child' ? 'submit' : 'begin';
     return toVerdict(
       'new_call',
-      `would ${verb} the new ${describe(call)} before or instead of the recorded ${describe(ahead)}`,
+      `would ${verb} the new ${describeCall(call)} before or instead of the recorded ${describeCall(ahead)}`,
     );
   }
   const ahead = findAhead(replay, unreached, position);
   if (ahead === undefined) return undefined;
   const open = unreached.find(({ kind, order }) => kind !== 'child' && order === undefined);
   if (typeof end === 'object' && end.kind === 'succeeded' && open !== undefined)
-    return toVerdict('ends_early', `would return or restart before the open ${describe(open)}`);
-  if (end === 'busy') return toVerdict('hangs', `would hang before the recorded ${describe(ahead)}`);
+    return toVerdict('ends_early', `would return or restart before the open ${describeCall(open)}`);
+  if (end === 'busy') return toVerdict('hangs', `would hang before the recorded ${describeCall(ahead)}`);
   if (failure?.retry === 'later') return toUnchecked('the handler has deferred the task with RetryAfter');
   const thrown = findThrown(replay);
   return thrown === undefined
     ? undefined
-    : toVerdict('would_fail', `would throw before the recorded ${describe(ahead)}`, thrown);
+    : toVerdict('would_fail', `would throw before the recorded ${describeCall(ahead)}`, thrown);
 }
 
 /**
@@ -170,6 +175,6 @@ function findThrown({ end }: ObservedReplay): string | undefined {
   return end.error.code === 'cancelled' ? undefined : end.error.message;
 }
 
-function describe({ kind, name }: Pick<NewCall, 'kind' | 'name'>): string {
+export function describeCall({ kind, name }: Pick<NewCall, 'kind' | 'name'>): string {
   return `${NOUNS[kind]} ${quoteValue(name)}`;
 }

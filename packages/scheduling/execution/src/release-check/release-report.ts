@@ -1,4 +1,5 @@
 /* The result of a release check. It is public API, and the JSON of `reeve check-release`. */
+import type { TaskError } from '@reeve/tasks';
 
 /** `finding` fails the check. `unchecked` makes it incomplete. A `note` is worth reading, and changes nothing. */
 export type ReleaseSeverity = 'ok' | 'note' | 'finding' | 'unchecked';
@@ -76,4 +77,22 @@ export interface ReleaseSelection {
   readonly signal?: AbortSignal | undefined;
   /** Called at the start, and after each of the unfinished tasks. */
   readonly onProgress?: ((progress: { readonly done: number; readonly total: number }) => void) | undefined;
+}
+
+/** The outcome of `reeve tasks replay`. */
+export interface ReplayReport {
+  readonly taskId: string;
+  readonly handler: string;
+  /** The number of recorded outcomes that the code has asked for. */
+  readonly replayed: number;
+  /** The steps that have run, each with the error of its last try. */
+  readonly ran: readonly { readonly name: string; readonly error?: TaskError | undefined }[];
+  /** What a release check would report, if the code departs from the records. */
+  readonly difference?: string;
+  /** `stopped`: before a call without a recorded outcome. `waiting`: in a sleep, wait or backoff, or at a restart. */
+  readonly end: 'succeeded' | 'failed' | 'deferred' | 'stopped' | 'waiting';
+  readonly result?: unknown;
+  readonly error?: TaskError;
+  /** With `stopped`: the call, such as `step "charge"`, or `handler` for a plain one. */
+  readonly before?: string;
 }

@@ -104,12 +104,12 @@ export class TaskChecker {
   }
 }
 
-function toHandlerWork({ work }: TaskSpec): { readonly handler: string; readonly payload: unknown } {
+export function toHandlerWork({ work }: TaskSpec): { readonly handler: string; readonly payload: unknown } {
   return work.kind === 'handler' ? work : { handler: '', payload: undefined };
 }
 
 /** The message of the task's next attempt, without its timeout. */
-function toRunMessage({ taskId, spec, attempts: earlier }: CheckedTask): RunMessage {
+export function toRunMessage({ taskId, spec, attempts: earlier }: CheckedTask): RunMessage {
   const { queue, submittedAt, work, schedule, shard, tags, retry } = spec;
   const attempt = earlier.attempts + 1;
   return {

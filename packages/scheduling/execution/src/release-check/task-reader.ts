@@ -51,8 +51,10 @@ export interface StoredTask {
 export class TaskReader {
   readonly #client: Coordination;
   readonly #layout: Layout;
+  readonly #finished: 'skip' | 'read';
 
-  constructor(client: Coordination, layout: Layout) {
+  constructor(client: Coordination, layout: Layout, { finished = 'skip' }: { finished?: 'skip' | 'read' } = {}) {
+    this.#finished = finished;
     this.#client = client;
     this.#layout = layout;
   }
@@ -126,7 +128,7 @@ export class TaskReader {
 
   /** @throws RecordError */
   #toHead(taskId: TaskId, [task, status, retry, owner, steps, links]: readonly ReadResult[]): TaskHead | UnreadTask {
-    if (status?.ok === true) return { kind: 'gone', taskId };
+    if (status?.ok === true && this.#finished === 'skip') return { kind: 'gone', taskId };
     const spec = unwrapRecord(toRecordResult('spec', task, decodeSpec));
     if (spec === undefined || task === undefined || !('data' in task)) return { kind: 'gone', taskId };
     const record = unwrapRecord(toRecordResult('journal', owner, decodeJournal));

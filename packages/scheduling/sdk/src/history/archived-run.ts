@@ -8,7 +8,7 @@ export function toArchivedReport({ taskId, spec, status }: ArchivedRun): TaskRep
   return { taskId, state: status.outcome, spec, status, attempts: pastAttempts({ status }), archived: true };
 }
 
-/** History keeps no step values, and of a received signal only its name. */
+/** An archived run lists no step values, and of a received signal only its name. */
 export function toArchivedSteps({ steps = [], stepTries = [] }: ArchivedRun): TaskSteps {
   const tries = new Map(stepTries.map((one) => [one.name, one]));
   const entries = steps.map(({ message, ...step }) => ({

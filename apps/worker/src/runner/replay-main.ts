@@ -1,0 +1,39 @@
+/* The process in which `reeve tasks replay` loads the handlers and runs one task. It has no session and no credentials. */
+import { messageOf } from '@reeve/base';
+import type { ChildState } from '@reeve/execution/release-check';
+import { findCurrentAttempt, WorkerHooks } from '@reeve/execution/runtime';
+import { replayTask } from '@reeve/execution/task-replay';
+import type { TaskId } from '@reeve/tasks';
+import type { FromReplay, ToReplay } from '../protocol/check-messages.ts';
+import { loadHandlers } from './load-handlers.ts';
+
+const STOP_MS_MAX = 2_000;
+
+const sendNow = process.send?.bind(process);
+// A worker's handlers have no channel to a parent, and some libraries would write to it.
+Reflect.deleteProperty(process, 'send');
+const send = (message: FromReplay) => new Promise((resolve) => sendNow?.(message, resolve));
+const exit = process.exit.bind(process);
+const hooks = new WorkerHooks(() => {});
+const childReads: ((child: ChildState) => void)[] = [];
+
+function readChild(taskId: TaskId): Promise<ChildState> {
+  return new Promise((resolve) => void send({ kind: 'read_child', call: childReads.push(resolve) - 1, taskId }));
+}
+
+async function replay({ modules, task, runsSteps }: Extract<ToReplay, { kind: 'replay' }>): Promise<FromReplay> {
+  const handlers = await loadHandlers(modules, hooks);
+  process.on('uncaughtException', (thrown) => findCurrentAttempt()?.endWithThrown(thrown));
+  const onOutput = (text: string) => void process.stderr.write(text);
+  return { kind: 'report', report: await replayTask(task, { handlers, readChild, runsSteps, onOutput }) };
+}
+
+process.on('disconnect', () => exit(1));
+process.on('message', (message: ToReplay) => {
+  if (message.kind === 'child') return childReads[message.call]?.(message.child);
+  void replay(message)
+    .catch((error: unknown): FromReplay => ({ kind: 'unloadable', message: messageOf(error) }))
+    .then(send)
+    .then(() => hooks.stop(STOP_MS_MAX))
+    .then(() => exit(0));
+});

@@ -148,14 +148,16 @@ describe('reeve.emit()', () => {
   });
 
   test('passes through middleware, which can choose the encryption key', async () => {
-    await using own = await connect({
+    const own = await connect({
       connect: address,
       encryption,
       middleware: [(task, next) => Object.assign(task, { encryptionKeyId: task.event && 'main' }) && next()],
     });
+    atTestEnd(() => own.close());
     const emitted = await own.emit(signedUp, ANN);
     expect(await listResults(emitted)).toEqual([ANN, 15]);
-    await using keyless = await connect({ connect: address });
+    const keyless = await connect({ connect: address });
+    atTestEnd(() => keyless.close());
     expect(JSON.stringify(await keyless.task(emitted.tasks[0]?.taskId ?? '').describe())).not.toContain(ANN.email);
   });
 });

@@ -474,6 +474,7 @@ export class Scheduler {
   #sweep(): void {
     this.#countSubmitted();
     this.#state.sweep();
+    this.#linger.cut();
     for (const taskId of this.#state.takeAssignedTwice()) {
       this.#logger.error(
         { event: 'task_assigned_twice', taskId, epoch: this.#store.epoch },

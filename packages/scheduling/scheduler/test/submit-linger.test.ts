@@ -25,6 +25,13 @@ test('SubmitLinger holds new tasks until its end, which a later assignment does 
   expect(linger.findEnd(END)).toBeUndefined();
 });
 
+test('SubmitLinger can be cut while the clock is behind its start', () => {
+  const { linger } = startLinger();
+  expect(linger.findEnd(NOW - 500)).toBe(END);
+  linger.cut();
+  expect(linger.findEnd(NOW - 500)).toBeUndefined();
+});
+
 test('SubmitLinger delays nothing until a task is submitted', () => {
   const { linger, counts } = startLinger();
   counts.unread = 0;

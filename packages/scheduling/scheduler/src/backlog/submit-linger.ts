@@ -57,6 +57,11 @@ export class SubmitLinger {
     this.#linger ??= { startedAt: now, finishedAtStart, kind, tasks: 0, lastArrivalAt: now };
   }
 
+  /** Ends the running linger, whatever the time. A clock that is set back would otherwise prolong it. */
+  cut(): void {
+    this.#linger = undefined;
+  }
+
   /** Returns the latest time until which new tasks wait, or undefined if none has to wait. */
   findEnd(now: number): number | undefined {
     const linger = this.#linger;

@@ -100,7 +100,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
     test('can be created by several masters at once, idempotently', async () => {
       layout = new Layout(`/tasks-store/many/deep-${engine.port}`);
       await Promise.all([1, 2, 3].map(async () => initialise(await open(), layout)));
-      expect(await client.getChildren(layout.root)).toHaveLength(23);
+      expect(await client.getChildren(layout.root)).toHaveLength(24);
       expect(await client.getChildren(layout.signals)).toEqual([]);
       expect(await client.getChildren(layout.signalAudit)).toHaveLength(2);
       expect(await client.getChildren(layout.uniques)).toHaveLength(256);

@@ -6,7 +6,8 @@ import { surveyFleets } from '../src/controllers/fleets/fleet-survey.ts';
 const loadOf = (queues: readonly string[], slots: number) =>
   ({
     record: { fleet: 'default', phase: 'accepting', queues, slots },
-    worker: { tasks: new Set() },
+    tasks: 0,
+    reserved: 0,
   }) as unknown as WorkerLoad;
 
 test("the slots of a console's webhook worker do not count as capacity", () => {

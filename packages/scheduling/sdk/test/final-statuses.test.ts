@@ -84,7 +84,7 @@ test('a submit sets the watch for its result if the last submit was awaited', as
 
   const unawaited = await reeve.submit('sync');
   await reeve.submit('sync');
-  expect(exists).toHaveBeenCalledTimes(2);
+  expect(exists.mock.calls.filter(([path]) => path.startsWith(stage.layout.statuses))).toHaveLength(2);
   await stage.finish([unawaited.taskId], { result: 'early' });
   expect(await unawaited.result()).toBe('early');
 });

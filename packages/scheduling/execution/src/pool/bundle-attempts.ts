@@ -48,9 +48,14 @@ function parseResults(result: unknown): readonly AttemptResult[] {
 }
 
 /** Gives the output and the progress of a call to each of its tasks. */
-export function shareReports(requests: AttemptRequests): AttemptRequests {
+export function shareReports(requests: AttemptRequests): Required<AttemptRequests> {
   return {
-    ...requests,
+    save: (...args) => requests.save(...args),
+    child: (...args) => requests.child(...args),
+    journal: (...args) => requests.journal(...args),
+    checkLease: () => requests.checkLease?.(),
+    stream: (...args) => requests.stream(...args),
+    flush: (...args) => requests.flush(...args),
     output: (spec, pieces) => {
       for (const item of spec.items ?? [spec]) requests.output(item, pieces);
     },

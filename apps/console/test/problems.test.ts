@@ -6,7 +6,14 @@ import { findProblems } from '../src/overview/problems.ts';
 type Sources = Parameters<typeof findProblems>[0];
 
 /** A cluster with a primary and no pauses. */
-const QUIET = { primary: {}, throttles: { listOpenBreakers: () => [] }, pauses: new Map(), handlerPauses: new Map(), lateness: new Map(), workers: [] };
+const QUIET = {
+  primary: {},
+  throttles: { listOpenBreakers: () => [] },
+  pauses: new Map(),
+  handlerPauses: new Map(),
+  lateness: new Map(),
+  workers: [],
+};
 
 /** Finds the problems when one task waits in each of `queues` queues with reason `code`. */
 function problemsWith(queues: number, code: string, lateness: ReadonlyMap<string, number> = new Map()) {

@@ -12,6 +12,7 @@ export * from './handlers/batch-handler.ts';
 export type * from './handlers/durable-context.ts';
 export * from './handlers/durable-handler.ts';
 export * from './handlers/handler.ts';
+export type * from './handlers/payload-types.ts';
 export * from './handlers/retry-after.ts';
 export * from './handlers/schema.ts';
 export type * from './handlers/task-logger.ts';

@@ -98,7 +98,12 @@ export class WorkerSession {
       onClosed: (active) => this.#bundles.remove(active),
       onLeaseExpired: (reason) => this.#lose(reason),
     });
-    const intake = new AssignmentIntake({ ...parts, held: this.#held, lease: this.#lease, countSlots: () => this.slots });
+    const intake = new AssignmentIntake({
+      ...parts,
+      held: this.#held,
+      lease: this.#lease,
+      countSlots: () => this.slots,
+    });
     this.#watcher = intake.watcher;
     this.#bundles = intake.bundles;
     const isOver = () => this.#phase === 'over';

@@ -1,7 +1,7 @@
 /* Declares events. It uses nothing of Node, and nothing of the client. */
 import type { EmittedTask } from '@reeve/tasks';
 import { EVENT_NAME_RULE, isEventName } from '@reeve/tasks/task';
-import type { OmittedPayload, PayloadInput } from '../handlers/handler.ts';
+import type { OmittedPayload, PayloadInput } from '../handlers/payload-types.ts';
 import type { Schema } from '../handlers/schema.ts';
 import type { CheckedPaths } from '../handlers/sensitive-paths.ts';
 import { requireKnownOptions } from '../options/known-options.ts';

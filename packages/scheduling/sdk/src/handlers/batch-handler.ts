@@ -9,10 +9,10 @@ import {
   type HandlerParts,
   handler,
   type NamedHandler,
-  type PayloadInput,
   type TaskContext,
   type TypedBy,
 } from './handler.ts';
+import type { PayloadInput } from './payload-types.ts';
 
 const DEFAULT_WAIT_MS = 1_000;
 const EXAMPLE =

@@ -3,7 +3,8 @@ import { ReeveError } from '../reeve-error.ts';
 import type { AsStored } from './as-stored.ts';
 import type { DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK } from './durable-mark.ts';
-import type { Handler, HandlerParts, NamedHandler, PayloadInput, TypedBy } from './handler.ts';
+import type { Handler, HandlerParts, NamedHandler, TypedBy } from './handler.ts';
+import type { PayloadInput } from './payload-types.ts';
 
 /** The definition of a durable handler, as passed to `durableHandler()`. */
 export interface DurableHandlerParts<Input, Payload, Result> extends Omit<HandlerParts<Input, Payload, Result>, 'run'> {

@@ -7,6 +7,7 @@ import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsStored } from './as-stored.ts';
 import { isClass, isInstance } from './classes.ts';
 import { isDurable, revealMembers } from './durable-mark.ts';
+import type { OmittedPayload, PayloadInput } from './payload-types.ts';
 import type { Schema } from './schema.ts';
 import type { CheckedPaths } from './sensitive-paths.ts';
 import type { TaskLogger } from './task-logger.ts';
@@ -80,9 +81,6 @@ export interface ChildOptions extends SubmitHandlerOptions {
   readonly childKey?: string;
 }
 
-/** The arguments after a handler: none if its payload is optional. */
-export type OmittedPayload<Input> = undefined extends Input ? [] : null extends Input ? [] : [payload: Input];
-
 /** Submits a child task by handler reference or name, like `reeve.submit`. */
 export interface SubmitChild {
   <Input, Payload, Result>(
@@ -106,13 +104,6 @@ export interface SubmitChild {
   ): Promise<TaskHandle<Result>>;
   (handler: string, payload?: unknown, options?: ChildOptions): Promise<TaskHandle>;
 }
-
-/** The input of a handler without a schema. It excludes `undefined` if the handler does not expect the `null` that would arrive. */
-export type PayloadInput<Payload> = null extends Payload
-  ? Payload
-  : [Payload] extends [ReturnType<() => void>]
-    ? Payload
-    : Exclude<Payload, undefined>;
 
 /** What a stream of `Value` takes. Bare bytes arrive as text, so they fit only a stream of strings. */
 type ChunkInput<Value> = Value extends Uint8Array ? never : string extends Value ? Value | Uint8Array : Value;

@@ -111,7 +111,7 @@ function addReplay(tasks: Command, act: Act): void {
     .addArgument(nameArgument('task', '<id>', 'Task id'))
     .argument('<files...>', 'JavaScript or TypeScript modules that export its handler')
     .option('--run', 'Run the steps without a record, or a plain handler, with their real side effects')
-    .option('--from <step>', 'Ignore the records of this step and of all later calls')
+    .option('--from <step>', 'Ignore the records of this step and of the calls made after it finished')
     .option('--inspect', 'Wait for a debugger before loading the files')
     .option(
       '--inspect-port <port>',

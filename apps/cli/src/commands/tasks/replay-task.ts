@@ -65,5 +65,7 @@ function describeEnd({ end, before = '', result, error }: ReplayReport): string 
   if (end === 'waiting') return 'Stopped where the task would wait or restart.';
   if (before === 'handler')
     return 'Stopped before the handler, which is not durable and has no records. Pass --run to run it.';
+  if (before.startsWith('request'))
+    return `Stopped before the ${before}, because a replay writes nothing to the cluster.`;
   return `Stopped before the ${before}, which has no recorded outcome.${before.startsWith('step') ? ' Pass --run to run it.' : ''}`;
 }

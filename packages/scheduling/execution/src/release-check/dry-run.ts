@@ -1,8 +1,10 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Deferred, deferred } from '@reeve/base';
+import { type Deferred, deferred, unreachable } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
+import type { ChildRequest } from '@reeve/sdk/in-handler';
 import type { AttemptResult, JournalEntry, RetryPolicy, TaskError } from '@reeve/tasks';
 import { toChildEntryName, toChildLabel, toStepLabel, toUndoName } from '@reeve/tasks/journal';
 import { decideWait, isOpenWait } from '@reeve/tasks/waits';
@@ -27,6 +29,13 @@ const RESOLVED = Promise.resolve();
 const CANCELLED = AbortSignal.abort();
 const NOT_CANCELLED = new AbortController().signal;
 const STOPPED = { kind: 'failed', facts: { code: 'aborted' }, message: 'The release check has ended' } as const;
+
+/** How long a step may still run once something is held. It may be awaiting that call, which nothing reports. */
+const STEP_AFTER_HOLD_MS = 30_000;
+const UNFINISHED: TaskError = { code: 'aborted', message: 'The replay stopped before the step had finished.' };
+
+/** The step whose function is calling. */
+const runningStep = new AsyncLocalStorage<{ readonly name: string; readonly blocked: Deferred<void> }>();
 
 export interface DryRunOptions {
   readonly handler: HostedHandler;
@@ -62,6 +71,7 @@ export class DryRun {
   readonly #newCalls = new Map<string, NewCall>();
   readonly #pauses = new Set<() => void>();
   readonly #stopped = deferred();
+  readonly #firstHold = deferred();
   /** The reads and short waits in flight, after which the engine continues. */
   readonly #pending = new Set<Promise<unknown>>();
   #recorded: readonly RecordedCall[];
@@ -84,7 +94,7 @@ export class DryRun {
       journal,
       readChild: (taskId) => this.#track(readChild(taskId)),
       onNewCall: (call) => {
-        this.held ??= call;
+        this.#hold(call);
         this.#onNewCall(call);
       },
       onAwait: (taskId) => this.#onCall(toResultId(taskId)),
@@ -216,6 +226,26 @@ export class DryRun {
     return tracked;
   }
 
+  /** Everything that the run leaves unanswered passes here, so that `settle` waits for no step that depends on it. */
+  #hold(call: Pick<NewCall, 'kind' | 'name'>): void {
+    this.held ??= call;
+    this.#firstHold.resolve();
+    runningStep.getStore()?.blocked.resolve();
+  }
+
+  #runStep(name: string, run: () => unknown): Promise<unknown> {
+    this.ran.set(name, { name });
+    const blocked = deferred();
+    const running = runningStep.run({ name, blocked }, async () => run());
+    const ended = Promise.allSettled([running]).then(() => 'ended');
+    const late = this.#firstHold.promise.then(() => withTimeout(ended, STEP_AFTER_HOLD_MS));
+    const waiting = Promise.race([ended, blocked.promise, late]).then((end) => {
+      if (end !== 'ended' && this.ran.has(name)) this.ran.set(name, { name, error: UNFINISHED });
+    });
+    void this.#track(waiting);
+    return running;
+  }
+
   #createPace(): Pace {
     return {
       afterMicrotasks: (callback) => void RESOLVED.then(() => process.nextTick(callback)),
@@ -232,13 +262,8 @@ export class DryRun {
         }),
       runStep: async ({ name }, run) => {
         this.#onNewCall({ kind: 'step', name });
-        if (this.#options.runsSteps === true && !name.startsWith(toUndoName(''))) {
-          this.ran.set(name, { name });
-          const running = (async () => run())();
-          void this.#track(running.catch(() => {}));
-          return running;
-        }
-        this.held ??= { kind: 'step', name };
+        if (this.#options.runsSteps === true && !name.startsWith(toUndoName(''))) return this.#runStep(name, run);
+        this.#hold({ kind: 'step', name });
         this.#notify();
         await this.#stopped.promise;
         // Ends the held step with a misuse error, because that never runs the handler's `catch` blocks.
@@ -288,22 +313,45 @@ export class DryRun {
     const { n } = message;
     // The sender registers for the reply after it has sent the message.
     await RESOLVED;
-    if (message.kind === 'output') for (const { text } of message.pieces) this.#options.onOutput?.(text);
-    if (message.kind === 'flush') this.#attempt.receive({ kind: 'flushed', n, failure: undefined });
-    if (message.kind === 'save') this.#attempt.receive({ kind: 'saved', n, answer: 'saved' });
-    if (message.kind !== 'ask') return;
-    const { call, request } = message;
-    const known = await this.children.answer(request);
-    // A wait for an unfinished child can stay unanswered. Any other request blocks the suspension, so it fails when the
-    // run stops.
-    if (known === undefined && request.do === 'finished') {
-      this.held ??= { kind: 'result', name: request.taskId };
-      return;
+    switch (message.kind) {
+      case 'output':
+        for (const { text } of message.pieces) this.#options.onOutput?.(text);
+        return;
+      case 'flush':
+        return void this.#attempt.receive({ kind: 'flushed', n, failure: undefined });
+      case 'save':
+        return void this.#attempt.receive({ kind: 'saved', n, answer: 'saved' });
+      case 'ask':
+        return this.#answer(message);
+      case 'journal':
+        return this.#hold({ kind: 'change', name: 'journal' });
+      case 'stream':
+      case 'progress':
+        return;
+      default:
+        return unreachable(message);
     }
+  }
+
+  /** Holds every request that the stored children do not answer, whatever its kind. */
+  async #answer({ n, call, request }: Extract<HandlerMessage, { readonly kind: 'ask' }>): Promise<void> {
+    const known = await this.children.answer(request);
     if (known === undefined) {
-      this.held ??= { kind: 'change', name: request.do };
+      this.#holdRequest(request);
+      // A wait for an unfinished child can stay unanswered. Any other request blocks the suspension, so it fails when
+      // the run stops.
+      if (request.do === 'finished') return;
       await this.#stopped.promise;
     }
     this.#attempt.receive({ kind: 'answer', n, call, answer: known ?? STOPPED });
+  }
+
+  #holdRequest(request: ChildRequest): void {
+    const step = runningStep.getStore();
+    // The step of an emit does nothing else, so it has not run.
+    if (request.do === 'emit' && step !== undefined) this.ran.delete(step.name);
+    this.#hold(
+      request.do === 'finished' ? { kind: 'result', name: request.taskId } : { kind: 'change', name: request.do },
+    );
   }
 }

@@ -3,10 +3,10 @@ import { decryptRecord, openKeyring } from '@reeve/sdk/encryption';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import { BlobClient } from '@reeve/task-store';
 import { isWorkflow, type Layout, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
-import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import { isInterrupted } from '../durable/durable-waits.ts';
 import type { CheckedJournal, CheckedTask, ReadChild } from './checked-task.ts';
 import { ChildReader } from './child-reader.ts';
+import { cutJournal } from './cut-journal.ts';
 import { loadValues } from './load-values.ts';
 import { toRecordedCalls } from './recorded-calls.ts';
 import { TaskReader } from './task-reader.ts';
@@ -26,7 +26,7 @@ export interface ReplaySourceOptions {
   readonly tls?: ClientTls | undefined;
   readonly readArchived: (taskId: TaskId) => Promise<ArchivedTask | undefined>;
   readonly taskId: TaskId;
-  /** Leaves out the records of this step and of all later calls. */
+  /** Leaves out the records of this step and of the calls that were made after it had finished. */
   readonly from?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -48,7 +48,7 @@ export async function readReplaySource(
       'its handler is in another language',
       'Only JavaScript and TypeScript handlers can be replayed.',
     );
-  const task = await loadValues({ ...stored, journal: journal && cut(journal, from) }, { blobs, keys, signal });
+  const task = await loadValues({ ...stored, journal: journal && cutJournal(journal, from) }, { blobs, keys, signal });
   if (from !== undefined && !journal?.entries.some(({ name }) => name === from))
     throw refuse(stored, `it has no recorded step ${quoteValue(from)}`, 'List its steps with "reeve tasks get".');
   const children = new ChildReader({ client, layout, blobs, keys });
@@ -90,18 +90,6 @@ async function readFromHistory({ taskId, readArchived }: ReplaySourceOptions): P
   const calls = toRecordedCalls(entries, entries);
   const journal = { record, entries, calls, links: [], childRun: record.firstRun, lastAttemptEndedAt: 0 };
   return { ...task, journal: { ...journal, isCancelled: entries.some(isInterrupted) } };
-}
-
-/** The replay shows how the handler ends, so it drops the undoing that has followed. A step does not wait for its retry. */
-function cut(journal: CheckedJournal, from: string | undefined): CheckedJournal {
-  const at = journal.entries.findIndex(({ name }) => name === from);
-  const { order: lastOrder = Infinity } = journal.entries[at] ?? {};
-  const entries = journal.entries
-    .slice(0, at < 0 ? undefined : at)
-    .filter(({ name, order = 0 }) => name !== UNDOING_ENTRY && order < lastOrder)
-    .map(({ wakeAt, ...entry }) => (entry.kind === 'step' || wakeAt === undefined ? entry : { ...entry, wakeAt }));
-  if (at < 0) return { ...journal, entries };
-  return { ...journal, entries, calls: toRecordedCalls(entries, entries), isCancelled: false };
 }
 
 function refuse({ taskId }: { readonly taskId: TaskId }, reason: string, advice?: string): ReeveError {

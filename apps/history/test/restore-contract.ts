@@ -34,11 +34,19 @@ async function expectRefusedClaim(database: DatabaseOptions): Promise<void> {
 /** Restores a namespace into an empty database twice, and exports it again. */
 export async function checkRestore(database: DatabaseOptions): Promise<void> {
   const log = { attempt: 1, state: 'complete', bytes: 900_000, text: 'é'.repeat(450_000) } as const;
+  const entry = {
+    name: 'charge',
+    kind: 'step',
+    state: 'succeeded',
+    value: 'step-secret \0',
+    startedAt: START,
+  } as const;
+  const journal = { record: { submittedAt: START, firstRun: 0, run: 0 }, entries: [entry] };
   const runs: ExportedRun[] = range(620).flatMap((n) =>
     // Pages end by count, and within the runs of one task by size.
     range(n === 7 ? 5 : 1).map((run) => {
       const status = { outcome: n % 3 === 0 ? 'failed' : 'succeeded', finishedAt: START + run } as const;
-      return { ...makeRun(n, { run, status }), logs: n === 7 ? [log] : [] };
+      return { ...makeRun(n, { run, status }), ...(n === 8 && { journal }), logs: n === 7 ? [log] : [] };
     }),
   );
   const toBlob = (n: number) => ({ namespace: 'shop', id: `${'a'.repeat(12)}/${idOf(n)}.${'b'.repeat(16)}`, bytes: 2 });
@@ -70,7 +78,12 @@ export async function checkRestore(database: DatabaseOptions): Promise<void> {
     await writer.claim();
     expect([id, await writer.readCursor('shop'), await writer.readLastErasure('shop')]).toEqual(['the-id', cursor, 4]);
     expect(await exportAll(driver)).toEqual(runs);
-    expect(await new HistoryReader(driver, 'shop').summarize()).toMatchObject({ runs: 624 });
+    const [reader, taskId] = [new HistoryReader(driver, 'shop'), idOf(8)];
+    expect(await reader.summarize()).toMatchObject({ runs: 624 });
+    expect(await reader.journal({ taskId })).toMatchObject({ runs: [{ journal }] });
+    // The console makes these calls, and does not mask a journal.
+    const shown = [reader.get({ taskIds: [taskId] }), reader.runs({ taskId }), reader.list({ limit: 1_000 })];
+    expect(JSON.stringify(await Promise.all(shown))).not.toContain('step-secret');
     expect(String(await readBlob(await openBackend(driver, database, undefined), `shop/${toBlob(2).id}`))).toBe('42');
     expect(await catalog.listGivenUp('shop', [idOf(1), idOf(3)])).toEqual(new Set([toBlob(3).id]));
     expect(await catalog.readTotals()).toEqual([{ namespace: 'shop', count: 3, bytes: 6, liveBytes: 4 }]);

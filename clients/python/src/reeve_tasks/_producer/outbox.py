@@ -31,7 +31,7 @@ class OutboxRow(NamedTuple):
     """The values of the two columns that an application inserts. Pass it as the parameters of the `INSERT`."""
 
     id: str
-    """For a task, its id."""
+    """From `outbox_row()`, the id of the task. That of a signal or an event names only the row."""
     request: str
     """JSON in ASCII, which no character set of a connection can change."""
 

@@ -28,9 +28,9 @@ import { emitTraced, submitTraced } from '../submit/tracing.ts';
 import { parseUniqueThen } from '../submit/unique-options.ts';
 
 /** The values of the two columns that an application inserts into its outbox table. */
-export type OutboxRow = {
-  /** For a task, its id. */
-  readonly id: TaskId;
+export type OutboxRow<Id extends string = string> = {
+  /** From `outboxRow()`, the id of the task. That of a signal or an event names only the row, and has no result to wait for. */
+  readonly id: Id;
   /** JSON in ASCII, which no character set of a connection can change. */
   readonly request: string;
 };
@@ -78,17 +78,17 @@ export function outboxRow<Handler extends HandlerReference>(
   handler: Handler | string,
   payload: HandlerInput<Handler>,
   options?: RowOptions,
-): Promise<OutboxRow>;
+): Promise<OutboxRow<TaskId>>;
 /** Returns the row of a task that needs no payload. */
 export function outboxRow<Handler extends HandlerReference>(
   handler: Handler | string,
   ...payload: OmittedPayload<HandlerInput<Handler>>
-): Promise<OutboxRow>;
+): Promise<OutboxRow<TaskId>>;
 export async function outboxRow(
   handler: string | HandlerReference,
   value: unknown = null,
   options: RowOptions = {},
-): Promise<OutboxRow> {
+): Promise<OutboxRow<TaskId>> {
   const { encryption, ...own } = options;
   const keyring = findKeyring(encryption);
   const [payload, { signal, ...given }] = copyArgument([value, own] as const);
@@ -138,7 +138,8 @@ export async function signalRow(
 }
 
 /**
- * Returns the row that emits an event once its transaction has committed. Rejects with `invalid_task`.
+ * Returns the row that emits an event once its transaction has committed. Its `id` is not that of a task, because each
+ * subscriber gets a task of its own. Rejects with `invalid_task`.
  *
  * @example
  * await tx.insert(reeveOutbox).values(await eventRow(signedUp, { email }));

@@ -191,6 +191,8 @@ describe('a subscription', () => {
     await expect(serve({ once: listen('e', { unique: 'k' }) })).rejects.toThrow('"unique"');
     await expect(serve({ costly: listen('e', { cost: { llm: 5 } }) })).rejects.toThrow('llm');
     expect(() => listen(undefined as never)).toThrow('Invalid event name');
+    expect(() => listen(['a', 'b'] as never)).toThrow('Expected one event; got an array');
+    expect(() => listen({ gpu: 'yes' } as never)).toThrow('an object without `name`');
   });
 
   test('is reported by "reeve status" after a day without a worker, and the CLI emits to it and removes it', async () => {
@@ -208,6 +210,8 @@ describe('a subscription', () => {
     expect(JSON.stringify(await run(['status', '--check'], { REEVE_CONNECT: address }))).toContain('handler gone');
     const emitted = await cli('events', 'emit', 'forgotten', '--payload', '5', '--id', 'x', '--id-for', '1h');
     expect(await listSpecs(emitted)).toMatchObject([{ work: { handler: 'gone', payload: 5 } }]);
+    await expect(reeve.subscriptions.remove('gone', 'forgotten')).rejects.toMatchObject({ code: 'invalid_argument' });
+    expect(await reeve.subscriptions.remove('forgotten', 'other')).toBe(false);
     expect(await cli('events', 'unsubscribe', 'forgotten', 'gone')).toMatchObject({ removed: true });
     expect((await reeve.status()).abandonedSubscriptions).toBeUndefined();
   });

@@ -114,3 +114,10 @@ test('config set warns about a key that has no effect', async () => {
   const warned = stderr.split('\n').flatMap((line) => /\b(?:limits|billing)\/[\w/]+/.exec(line)?.[0] ?? []);
   expect([code, warned]).toEqual([0, ['limits/api/perSecond']]);
 });
+
+test('breakers and rate limits refuse a wildcard key, and the CLI reports a handler that no worker has', async () => {
+  const refusal = { code: 'invalid_argument', message: expect.stringContaining('not a wildcard') };
+  await expect(reeve.breakers.set({ key: 'crm:*' })).rejects.toMatchObject(refusal);
+  await expect(reeve.rates.set({ key: 'crm:*' }, '5/s')).rejects.toMatchObject(refusal);
+  expect((await run('breakers set handler misspelt')).stderr).toContain('No worker has loaded handler misspelt');
+});

@@ -5,6 +5,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { type Column, renderTable } from '../../output/table.ts';
+import { warnUnlessLoaded } from './handlers-actions.ts';
 
 export type Kind = BreakerTarget['kind'];
 
@@ -47,6 +48,7 @@ export async function setBreaker(context: Context, target: BreakerTarget, raw: R
   };
   const set = await withReeve(context, (reeve) => reeve.breakers.set(toSubject(target), options));
   await output.show(set, () => `${target.name}  circuit breaker set`);
+  if (target.kind === 'handler') await warnUnlessLoaded(context, [target.name]);
   return EXIT_CODES.ok;
 }
 

@@ -67,7 +67,7 @@ export async function setHandlers(
 }
 
 /** A name that no worker has loaded may be a typo. */
-async function warnUnlessLoaded(context: Context, names: readonly string[]): Promise<void> {
+export async function warnUnlessLoaded(context: Context, names: readonly string[]): Promise<void> {
   const handlers = await readHandlers(context);
   for (const name of names) {
     const isLoaded = handlers.some(({ handler, workers }) => handler === name && workers > 0);

@@ -17,7 +17,7 @@ import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import { invalidArgument, quoteValue, requireOptions } from '../submit/argument-checks.ts';
-import { requireTrimmedTarget } from '../submit/request-names.ts';
+import { requireIntendedTarget } from '../submit/request-names.ts';
 import { removeSetting, setSetting } from './queue-changes.ts';
 
 /** The concurrency limit of a key, or of each key of a family. */
@@ -64,7 +64,7 @@ export class Keys {
    */
   async set(key: string, options: SetKeyLimitOptions): Promise<KeyLimit> {
     const setting = requireSetting(key);
-    requireTrimmedTarget({ kind: 'key', name: key });
+    requireIntendedTarget({ kind: 'key', name: key });
     requireOptions(options, "Example: keys.set('api', { limit: 5 }).");
     requireKnownOptions(options, SET_OPTIONS);
     const { limit, by = 'sdk' } = options;

@@ -2,7 +2,7 @@ import { codeOf, messageOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BACKLOGS, configPath, type Layout, PAUSABLE_BYTES_MAX, type QueuePause, toPauseKey } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
-import { requireTrimmedTarget } from '../submit/request-names.ts';
+import { requireIntendedTarget } from '../submit/request-names.ts';
 
 /** The queue to change, and the author of the change. */
 export interface QueueChange extends RequestOptions {
@@ -50,7 +50,7 @@ export async function limitKeys(
   layout: Layout,
   { name, setting, limit, ...change }: Omit<QueueChange, 'queue'> & KeysLimit,
 ): Promise<void> {
-  if (limit !== 'none') requireTrimmedTarget({ kind: 'key', name });
+  if (limit !== 'none') requireIntendedTarget({ kind: 'key', name });
   await setSetting(client, layout, { key: setting, value: limit, ...change });
 }
 

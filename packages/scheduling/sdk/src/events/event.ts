@@ -81,11 +81,27 @@ export function event(parts: EventDefinition): EventDefinition {
 
 /** Returns the name of an event. @throws ReeveError `invalid_argument` */
 export function requireEventName(given: unknown): string {
-  const name = typeof given === 'object' && given !== null ? (given as EventDefinition).name : given;
+  const name = typeof given === 'object' && given !== null && 'name' in given ? given.name : given;
   if (isEventName(name)) return name;
-  const advice = `Use ${EVENT_NAME_RULE}, such as "user.signed-up".`;
-  const shown = typeof name === 'string' ? JSON.stringify(name.slice(0, 200)) : `of the type ${typeof name}`;
-  throw new ReeveError({ code: 'invalid_argument', advice }, `Invalid event name ${shown}.`);
+  const [message, advice] = describeInvalidEvent(name);
+  throw new ReeveError({ code: 'invalid_argument', advice }, message);
+}
+
+function describeInvalidEvent(given: unknown): readonly [message: string, advice: string] {
+  const rule = `Use ${EVENT_NAME_RULE}, such as "user.signed-up".`;
+  if (typeof given === 'string') return [`Invalid event name ${JSON.stringify(given.slice(0, 200))}.`, rule];
+  if (Array.isArray(given))
+    return ['Expected one event; got an array.', 'Declare one handler for each event. They can share a function.'];
+  if (given === undefined || given === null)
+    return [
+      `Invalid event name: it is ${given}.`,
+      'Pass a name or the result of event(), and check for a circular import.',
+    ];
+  const shown = typeof given === 'object' ? 'an object without `name`' : `a ${typeof given}`;
+  return [
+    `Expected an event or its name; got ${shown}.`,
+    'Pass a name such as "user.signed-up", or the result of event().',
+  ];
 }
 
 interface Subscribing extends Omit<EventDefinition, 'name'> {

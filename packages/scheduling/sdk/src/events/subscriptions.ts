@@ -46,7 +46,8 @@ export class Subscriptions {
     const remove = async (client: Coordination, request: RequestOptions) => {
       const workers = await new MembershipReader(client, layout, request).workers();
       const offering = workers.find(({ record }) => record?.subscribed?.[handler] === name);
-      if (offering === undefined) return new EventStore(client, layout).remove(name, handler, request);
+      if (offering === undefined)
+        return removeStored(new EventStore(client, layout), { event: name, handler }, request);
       const advice = 'Deploy code in which the handler does not subscribe to the event, or stop its workers.';
       const message = `Worker ${offering.workerId} still subscribes handler ${quoteValue(handler)} to event "${name}".`;
       throw new ReeveError({ code: 'subscription_offered', advice }, message);
@@ -58,6 +59,20 @@ export class Subscriptions {
       () => connection.run(remove, options),
     );
   }
+}
+
+/** @throws ReeveError `invalid_argument` if only the subscription with the two names swapped exists */
+async function removeStored(
+  store: EventStore,
+  { event, handler }: Pick<EventSubscription, 'event' | 'handler'>,
+  request: RequestOptions,
+): Promise<boolean> {
+  if (await store.remove(event, handler, request)) return true;
+  const swapped = (await store.list(request)).get(handler)?.subscribers.some((one) => one.handler === event);
+  if (swapped !== true) return false;
+  throw invalidArgument(`${quoteValue(event)} is a handler, and ${quoteValue(handler)} is its event.`, {
+    advice: 'Pass the event first, and then the handler.',
+  });
 }
 
 export async function readSubscriptions(

@@ -19,7 +19,7 @@ import {
 } from '@reeve/tasks';
 import { createPublisher } from '../admin/queue-changes.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
-import { requireTrimmedTarget } from '../submit/request-names.ts';
+import { requireIntendedTarget } from '../submit/request-names.ts';
 
 /** A configured rate limit. */
 export interface RateLimit {
@@ -104,7 +104,7 @@ export async function setTargetFields(
   { target, fields, tree, by, ...request }: RateChange & TreeQuery & { readonly fields: object },
 ): Promise<void> {
   const setting = toRateSetting(checkRateTarget(target), tree);
-  requireTrimmedTarget(target);
+  requireIntendedTarget(target);
   // A config key cannot be the prefix of another, and a family has the overrides of its keys below it.
   const isFamily = target.kind === 'key' && !target.name.includes(':');
   const entries = Object.entries(fields).map(([field, value]) => [`${setting}/${field}`, value] as const);

@@ -19,8 +19,13 @@ export function requireTrimmedNames(request: TaskRequest): void {
   if (on !== undefined) for (const text of Object.entries({ ...on }).flat()) requireTrimmed(text, 'label');
 }
 
-/** Refuses a new limit that no new task could match. @throws ReeveError `invalid_argument` */
-export function requireTrimmedTarget({ kind, name }: RateTarget): void {
+/** Refuses a new limit that no new task could match, or that was meant for a whole family. @throws ReeveError `invalid_argument` */
+export function requireIntendedTarget({ kind, name }: RateTarget): void {
+  const family = kind === 'key' ? /^([^:]*):\*$/.exec(name)?.[1] : undefined;
+  if (family !== undefined)
+    throw invalidArgument(`The key ${quoteValue(name)} would match no other key, because "*" is not a wildcard.`, {
+      advice: `Use the family ${quoteValue(family)}, which applies to each of its keys.`,
+    });
   if (!hasStrayBlank(kind === 'key' ? name.replace(/^[^:]*:/, '') : name)) return;
   const what = kind === 'key' ? 'value of the key' : `${kind} name`;
   throw invalidArgument(`The ${what} ${quoteValue(name)} starts or ends with a blank.`, { advice: BLANKS_ADVICE });

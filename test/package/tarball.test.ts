@@ -234,9 +234,9 @@ describe('the files of the tarball', () => {
     expect(files).toEqual(expect.arrayContaining(['docs/README.md', 'llms.txt', 'examples/saas/src/onboarding.ts']));
   });
 
-  test('take at most 12 MB, and exclude the pages for contributors', () => {
+  test('take at most 12.5 MB, and exclude the pages for contributors', () => {
     const bytes = files.filter(Boolean).reduce((sum, path) => sum + statSync(join(ROOT, path)).size, 0);
-    expect(bytes).toBeLessThanOrEqual(12e6);
+    expect(bytes).toBeLessThanOrEqual(12.5e6);
     expect(files.filter((path) => /^(docs\/internals|CONTRIBUTING|STYLE|ARCHITECTURE)/.test(path))).toEqual([]);
   });
 

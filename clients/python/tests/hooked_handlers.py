@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from typing import Any
 
 from reeve_tasks import (
@@ -91,5 +91,5 @@ async def resuming(what: str, context: DurableContext) -> str:
 
 
 @batch_handler(size=2, wait="1s")
-def bundled(whats: list[str]) -> list[str | Exception]:
+def bundled(whats: Sequence[str]) -> list[str | Exception]:
     return [DoNotRetry("no") if what == "final" else act(what) for what in whats]

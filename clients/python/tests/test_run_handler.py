@@ -2,9 +2,10 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 import pytest
 
@@ -266,9 +267,23 @@ def test_durable_calls_take_their_lists_when_they_are_made() -> None:
 
 def test_run_handler_runs_a_batch_handler_with_a_batch_of_one() -> None:
     @batch_handler(size=10)
-    async def halve(numbers: list[int]) -> list[float | Exception]:
+    async def halve(numbers: Sequence[int]) -> list[float | Exception]:
         return [one / 2 for one in numbers if one]
 
     result: float | None = run_handler(halve, 3).result
     assert result == 1.5
     assert (run_handler(halve, 0).error or {})["code"] == "result_invalid"
+
+
+def test_a_batch_handler_cannot_reorder_its_payloads_in_place() -> None:
+    @batch_handler(size=10)
+    def sort(texts: Sequence[str]) -> list[str | Exception]:
+        cast("list[str]", texts).sort()
+        return list(texts)
+
+    def mutable(texts: list[str]) -> None: ...
+
+    assert "'tuple' object" in (run_handler(sort, "a").error or {})["message"]
+    declare: Any = batch_handler(size=10)
+    with pytest.raises(ReeveError, match="takes"):
+        run_handler(declare(mutable), "a")

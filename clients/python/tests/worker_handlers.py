@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -153,7 +154,7 @@ def record(ledger: str, context: Context) -> None:
 
 
 @batch_handler(size=4, wait="1h", by="tenant")
-def double_all(orders: list[Order], context: BatchContext) -> list[Order | Exception]:
+def double_all(orders: Sequence[Order], context: BatchContext) -> list[Order | Exception]:
     context.log("called")
     if any(order.note == "poison" for order in orders):
         raise DoNotRetry("poison")
@@ -162,7 +163,7 @@ def double_all(orders: list[Order], context: BatchContext) -> list[Order | Excep
 
 
 @batch_handler(size=2, wait="1h")
-def wait_for_file(paths: list[str], context: BatchContext) -> None:
+def wait_for_file(paths: Sequence[str], context: BatchContext) -> None:
     context.progress(0, "started")
     while not Path(paths[0]).exists() and not context.stopped.wait(0.01):
         pass

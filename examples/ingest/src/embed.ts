@@ -11,7 +11,7 @@ export const embed = batchHandler({
   by: 'tenant',
   // There are no retries, so a chunk fails if an outage or a lost worker uses one.
   defaults: { retries: 0, timeout: '30s', keys: ['embeddings:main'] },
-  run: async (chunks: string[], { key: tenant, signal }) => {
+  run: async (chunks: readonly string[], { key: tenant, signal }) => {
     const body = JSON.stringify({ tenant, inputs: chunks });
     const response = await fetch(`${process.env.EMBEDDING_API}/embeddings`, { method: 'POST', body, signal });
     if (response.status === 429) throw new RetryAfter(response.headers.get('retry-after'), { key: 'embeddings' });

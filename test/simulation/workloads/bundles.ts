@@ -37,7 +37,7 @@ export interface BulkCall {
 
 /** The result of a task names the task and the fence of its attempt. */
 export function createBulkHandler(recorder: Recorder, process: SimProcess) {
-  const run = async (payloads: BulkPayload[], { items, signal }: BatchContext) => {
+  const run = async (payloads: readonly BulkPayload[], { items, signal }: BatchContext) => {
     const call: BulkCall = { process, items, start: recorder.now() };
     recorder.bulkCalls.push(call);
     try {

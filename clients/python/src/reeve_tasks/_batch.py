@@ -47,7 +47,12 @@ class BatchHandler(Handler[P, R]):
 
     @functools.cached_property
     def payload_type(self) -> Any:
-        return self._find_item_type(self._parameters[0].annotation)
+        annotation = self._parameters[0].annotation
+        hint = self._resolve(annotation)
+        if list in (hint, typing.get_origin(hint)):
+            advice = "Write Sequence[Payload]. The payloads are a tuple, because outcomes are matched by position."
+            raise invalid_argument(f"The batch handler {self.name!r} takes {quote(hint)}.", advice)
+        return self._find_item_type(annotation)
 
     @functools.cached_property
     def result_type(self) -> Any:
@@ -58,11 +63,11 @@ class BatchHandler(Handler[P, R]):
 
     def _find_item_type(self, annotation: object) -> Any:
         hint = self._resolve(annotation)
-        if hint in (Any, list, type(None)):
+        if hint in (Any, list, tuple, collections.abc.Sequence, type(None)):
             return Any
-        if typing.get_origin(hint) in (list, collections.abc.Sequence):
+        if typing.get_origin(hint) in (list, collections.abc.Sequence) or typing.get_args(hint)[1:] == (...,):
             return next(iter(typing.get_args(hint)), Any)
-        advice = "It takes list[Payload], and returns list[Result | Exception] or None."
+        advice = "It takes Sequence[Payload], and returns list[Result | Exception] or None."
         raise invalid_argument(f"The batch handler {self.name!r} has the annotation {quote(hint)}.", advice)
 
 
@@ -75,18 +80,18 @@ class BatchDecorator(Protocol):
 
     @overload
     def __call__(
-        self, function: Callable[[list[P], BatchContext], Coroutine[Any, Any, Sequence[R | Exception] | None]], /
+        self, function: Callable[[Sequence[P], BatchContext], Coroutine[Any, Any, Sequence[R | Exception] | None]], /
     ) -> Handler[P, R]: ...
     @overload
     def __call__(
-        self, function: Callable[[list[P]], Coroutine[Any, Any, Sequence[R | Exception] | None]], /
+        self, function: Callable[[Sequence[P]], Coroutine[Any, Any, Sequence[R | Exception] | None]], /
     ) -> Handler[P, R]: ...
     @overload
     def __call__(
-        self, function: Callable[[list[P], BatchContext], Sequence[R | Exception] | None], /
+        self, function: Callable[[Sequence[P], BatchContext], Sequence[R | Exception] | None], /
     ) -> Handler[P, R]: ...
     @overload
-    def __call__(self, function: Callable[[list[P]], Sequence[R | Exception] | None], /) -> Handler[P, R]: ...
+    def __call__(self, function: Callable[[Sequence[P]], Sequence[R | Exception] | None], /) -> Handler[P, R]: ...
 
 
 def batch_handler(
@@ -98,7 +103,7 @@ def batch_handler(
     event: Event[Any] | str | None = None,
     **defaults: Unpack[HandlerOptions],
 ) -> BatchDecorator:
-    """Declares a function of `(payloads, context)` that gets up to `size` payloads, after at most `wait`.
+    """Declares a function of `(payloads, context)` that gets a tuple of up to `size` payloads, after at most `wait`.
 
     With `by`, the tasks of a call have the same value of that tag. The function returns None, or one outcome for each
     payload: its result, or an exception that fails only its task. `DoNotRetry` that it raises splits the batch.

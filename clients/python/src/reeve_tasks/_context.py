@@ -216,7 +216,7 @@ class BatchContext(PlainContext):
         super().__init__(run)
         self.key: str | None = None if by is None else self.tags.get(by)
         """The value of the tag `by`, which all tasks of the batch share."""
-        self.items: Sequence[BatchItem] = [
+        self.items: Sequence[BatchItem] = tuple(
             BatchItem(
                 task_id=task["taskId"],
                 attempt=task["attempt"],
@@ -227,7 +227,7 @@ class BatchContext(PlainContext):
                 tags=dict(task.get("tags", {})),
             )
             for task in tasks
-        ]
+        )
         """The tasks, in the order of the payloads."""
 
 

@@ -41,7 +41,8 @@ class BundleCall:
             context = BatchContext(self._run, valid, self._handler.policy.get("by"))
 
             async def call() -> Any:
-                returned = self._handler(payloads, context)
+                # Outcomes are matched by position, so sorting in place would give tasks each other's results.
+                returned = self._handler(tuple(payloads), context)
                 return await settle(returned) if inspect.isawaitable(returned) else returned
 
             try:

@@ -88,17 +88,15 @@ export class BundleCall {
   async #call(valid: readonly ValidItem[]): Promise<void> {
     const { batching, middleware = [] } = this.#handler;
     const context = Object.assign(this.#attempt.context, REFUSED_MEMBERS, {
-      payload: valid.map(({ submitted }) => submitted),
+      payload: Object.freeze(valid.map(({ submitted }) => submitted)),
       key: findBatchKey(this.#attempt.message, batching.policy.by),
-      items: valid.map(({ message }) => toBatchItem(message)),
+      items: Object.freeze(valid.map(({ message }) => toBatchItem(message))),
     });
+    // Outcomes are matched by position, so sorting in place would give tasks each other's results.
+    const payloads = Object.freeze(valid.map(({ payload }) => payload));
     let outcomes: readonly unknown[];
     try {
-      const call = async () =>
-        batching.run(
-          valid.map(({ payload }) => payload),
-          context,
-        );
+      const call = async () => batching.run(payloads, context);
       outcomes = toOutcomes(await runMiddleware(middleware, context, call), valid.length);
     } catch (thrown) {
       return this.#failCall(valid, thrown);
@@ -106,6 +104,7 @@ export class BundleCall {
     for (const [at, { message }] of valid.entries()) {
       const outcome = outcomes[at];
       try {
+        if (!Object.hasOwn(outcomes, at)) throw toMissingOutcome(at);
         if (Error.isError(outcome) || outcome instanceof Error) throw outcome;
         const result = this.#handler.result === undefined ? outcome : await parseResult(this.#handler, outcome);
         this.#results.set(message, { kind: 'succeeded', result });
@@ -171,9 +170,14 @@ function toBatchItem({
   return { taskId, attempt, retriesLeft, deferrals, submittedAt, fence, tags: { ...tags } };
 }
 
+function toMissingOutcome(at: number): AttemptError {
+  const message = `The batch handler returned an array with a hole at index ${at}. Set an outcome for each payload.`;
+  return new AttemptError(failed('result_invalid', message, 'policy'));
+}
+
 /** With a wrong count, no outcome can be matched to its task. */
 function toOutcomes(returned: unknown, count: number): readonly unknown[] {
-  if (returned === undefined) return [];
+  if (returned === undefined) return Array.from({ length: count });
   if (!Array.isArray(returned) || returned.length !== count) {
     const got = Array.isArray(returned) ? `${returned.length} outcomes` : `a value of type ${typeof returned}`;
     const message = `The batch handler returned ${got} for ${count} payloads. Return an array with one outcome for each, or nothing.`;

@@ -6,6 +6,7 @@ import {
   hasTooManyKeys,
   KEYS_MAX,
   type TaskError,
+  toProtection,
 } from '@reeve/tasks';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
@@ -49,14 +50,15 @@ export function findBatchError({ spec }: AssignedTask, { handlers }: WorkerPool)
   if (spec.kind !== 'found' || spec.value.work.kind !== 'handler') return undefined;
   const by = handlers?.findBatch(spec.value.work)?.by;
   if (by === undefined || findBatchKey(spec.value, by) !== undefined) return undefined;
-  const message = `The batch handler "${spec.value.work.handler}" groups its tasks by the tag "${by}", which this task lacks. Submit it with that tag.`;
+  const message = `The batch handler "${spec.value.work.handler}" groups its tasks by the tag "${by}", which this task lacks. Submit it with that tag. To add "by" to a handler, first tag its new tasks and let the others finish.`;
   return { code: 'batch_key_missing', message };
 }
 
-/** Whether the handler can take these attempts in one call. A reload may have changed it since the primary grouped them. */
+/** Whether the handler can take these attempts in one call. It, or a spec, may have changed since the primary grouped them. */
 export function fitsHandler(specs: readonly AttemptSpec[], { handlers }: WorkerPool): boolean {
   const work = specs[0]?.work;
   const policy = work?.kind === 'handler' ? handlers?.findBatch(work) : undefined;
   if (policy === undefined || specs.length > policy.size) return false;
-  return new Set(specs.map((spec) => findBatchKey(spec, policy.by))).size === 1;
+  const keys = new Set(specs.map((spec) => findBatchKey(spec, policy.by)));
+  return keys.size === 1 && new Set(specs.map(toProtection)).size === 1;
 }

@@ -52,8 +52,9 @@ export interface BatchHandlerParts<Input, Payload, Returned>
   /**
    * Runs one batch. Returns nothing, or one outcome for each payload: its result, or an `Error` that fails only its task.
    * A thrown error fails the attempt of every task, but `DoNotRetry` splits the batch until the cause is alone.
+   * Outcomes are matched by position, so the array of payloads is frozen.
    */
-  run(payloads: Payload[], context: BatchContext): Returned | Promise<Returned>;
+  readonly run: (payloads: readonly Payload[], context: BatchContext) => Returned | Promise<Returned>;
 }
 
 /** What a batch handler may return. */
@@ -74,7 +75,7 @@ interface Named {
  * export const embed = batchHandler({
  *   name: 'embed',
  *   size: 100,
- *   run: (texts: string[], { signal }) => api.embed(texts, { signal }),
+ *   run: (texts: readonly string[], { signal }) => api.embed(texts, { signal }),
  * });
  */
 export function batchHandler<Input, Payload, Returned extends BatchOutcomes>(

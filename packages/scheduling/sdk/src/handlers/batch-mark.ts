@@ -6,7 +6,7 @@ export const BATCH_MARK: unique symbol = Symbol.for('reeve.batch-handler');
 /** What `batchHandler()` adds to a handler. */
 export interface Batching {
   readonly policy: BatchPolicy;
-  run(payloads: unknown[], context: object): unknown;
+  run(payloads: readonly unknown[], context: object): unknown;
 }
 
 /** Returns undefined unless the handler was created by `batchHandler()`. */

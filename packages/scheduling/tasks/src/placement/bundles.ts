@@ -33,6 +33,19 @@ export function findBatchKey(
   return by !== undefined && tags !== undefined && Object.hasOwn(tags, by) ? tags[by] : undefined;
 }
 
+interface Protected {
+  readonly sensitive?: TaskSpec['sensitive'] | undefined;
+  readonly encryptionKeyId?: string | undefined;
+}
+
+/**
+ * Equal for tasks whose texts are masked and encrypted alike. The error, log and progress of a call may quote any payload
+ * and go to every task, so only such tasks share a call. The paths that their handler declares apply to all of them.
+ */
+export function toProtection({ sensitive = [], encryptionKeyId }: Protected): string {
+  return JSON.stringify([encryptionKeyId, sensitive.toSorted()]);
+}
+
 /**
  * A call has one timeout and one log, and counts once towards keys and a tenant's share, so its tasks agree on all of
  * these. Large payloads make smaller bundles, which keeps a call within the size of one value.
@@ -43,12 +56,12 @@ export function toBundling(spec: TaskSpec, policy: BatchPolicy, bytes = 0): Bund
   const key = findBatchKey(spec, policy.by);
   if (findUnbatchableOption(spec) !== undefined || (policy.by !== undefined && key === undefined))
     return { policy, group: '', size: 1 };
-  const { keys, fairnessKey, encryptionKeyId, timeoutMs, work } = spec;
+  const { keys, fairnessKey, timeoutMs, work } = spec;
   const hasNoTimeout = spec.explicit?.includes('timeoutMs') === true;
   const roundedBytes = 2 ** Math.ceil(Math.log2(Math.max(1, bytes, findPayloadBlob(work)?.bytes ?? 0)));
   return {
     policy,
-    group: JSON.stringify([key, keys?.toSorted(), fairnessKey, encryptionKeyId, timeoutMs, hasNoTimeout]),
+    group: JSON.stringify([key, keys?.toSorted(), fairnessKey, toProtection(spec), timeoutMs, hasNoTimeout]),
     size: Math.max(1, Math.min(policy.size, Math.floor(VALUE_BYTES_MAX / roundedBytes))),
   };
 }
@@ -58,6 +71,6 @@ export function isSamePolicy(a: BatchPolicy | undefined, b: BatchPolicy | undefi
 }
 
 /** Whether `toBundling` depends on more than the keys, tenant and size of a task, which a primary keeps of every spec. */
-export function needsSpecToBundle({ tags, encryptionKeyId, timeoutMs, explicit, work }: TaskSpec): boolean {
-  return timeoutMs > 0 || (tags ?? encryptionKeyId ?? explicit ?? findPayloadBlob(work)) !== undefined;
+export function needsSpecToBundle({ tags, sensitive, encryptionKeyId, timeoutMs, explicit, work }: TaskSpec): boolean {
+  return timeoutMs > 0 || (tags ?? sensitive ?? encryptionKeyId ?? explicit ?? findPayloadBlob(work)) !== undefined;
 }

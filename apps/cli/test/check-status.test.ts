@@ -17,6 +17,7 @@ const healthy: Overview = {
   masters: 2,
   workers: 1,
   slots: 4,
+  busySlots: 4,
   tasks: { waiting: 3, running: 4, succeeded: 7, failed: 1, cancelled: 0, lost: 0, expired: 0 },
   counts: 'exact',
   queues: [],

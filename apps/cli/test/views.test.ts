@@ -85,6 +85,7 @@ describe('formatOverview()', () => {
     masters: 2,
     workers: 1,
     slots: 4,
+    busySlots: 2,
     tasks: { waiting: 1_200, running: 4, succeeded: 7, failed: 1, cancelled: 0, lost: 0, expired: 0 },
     counts: 'exact',
     queues: [{ queue: 'default', waiting: 1_200, running: 4 }],
@@ -96,7 +97,7 @@ describe('formatOverview()', () => {
     expect(formatOverview(overview, output, now).split('\n')).toEqual([
       'primary  m1, epoch 3, for 1m 30s',
       'masters  2',
-      'workers  1, 4 of 4 slots busy',
+      'workers  1, 2 of 4 slots busy',
       'tasks    1,200 waiting  4 running  7 succeeded  1 failed  oldest waiting 5.0 s',
       'waiting  200 ×  all 4 slots are busy',
       '',
@@ -133,7 +134,7 @@ describe('formatOverview()', () => {
   test('is short for an empty cluster', () => {
     const { primary: _primary, oldestWaitingSince: _since, ...rest } = overview;
     const tasks = { waiting: 0, running: 0, succeeded: 0, failed: 0, cancelled: 0, lost: 0, expired: 0 };
-    const nothing = { ...rest, masters: 0, workers: 0, slots: 0, tasks, queues: [], reasons: [] };
+    const nothing = { ...rest, masters: 0, workers: 0, slots: 0, busySlots: 0, tasks, queues: [], reasons: [] };
     expect(formatOverview(nothing, output, now).split('\n')).toEqual([
       'primary  none',
       'masters  0',

@@ -38,7 +38,7 @@ describe('runBatch()', () => {
   });
 
   test('halves a batch that throws DoNotRetry until the cause is alone', async () => {
-    const run = (numbers: number[]) => {
+    const run = (numbers: readonly number[]) => {
       if (numbers.includes(5)) throw new DoNotRetry('five');
     };
     const { items, batches } = await runBatch(batchHandler({ size: 8, run }), range(9));
@@ -53,6 +53,20 @@ describe('runBatch()', () => {
     expect(items).toMatchObject([{ error: { code: 'result_invalid' } }, { error: { code: 'result_invalid' } }]);
   });
 
+  test('fails a call that reorders its payloads or items in place', async () => {
+    // @ts-expect-error The payloads are read-only.
+    const sort = batchHandler({ size: 2, run: (texts: string[]) => texts.sort() });
+    const flip = batchHandler({ size: 2, run: (_, { items }) => (items as unknown[]).reverse() });
+    for (const { items } of [await runBatch(sort as typeof flip, ['b', 'a']), await runBatch(flip, ['b', 'a'])])
+      expect(items).toMatchObject([{ error: { code: 'handler_failed' } }, { error: { code: 'handler_failed' } }]);
+  });
+
+  test('fails the task at a hole in the outcomes, but not at undefined', async () => {
+    const run = () => Object.assign([], { 1: undefined, 2: 'ok' });
+    const { items } = await runBatch(batchHandler({ size: 3, run }), range(3));
+    expect(items).toMatchObject([{ error: { code: 'result_invalid' } }, { outcome: 'succeeded' }, { result: 'ok' }]);
+  });
+
   test('reports a thrown error for each task, and keeps the error of an invalid payload', async () => {
     const down = batchHandler({ size: 3, payload: z.number(), run: () => Promise.reject(new Error('down')) });
     const codes: string[] = [];
@@ -63,7 +77,7 @@ describe('runBatch()', () => {
 });
 
 test('runHandler() runs a batch handler with a batch of one, whose context cannot save', async () => {
-  const double = batchHandler({ size: 5, run: (numbers: number[]) => numbers.map((one) => 2 * one) });
+  const double = batchHandler({ size: 5, run: (numbers: readonly number[]) => numbers.map((one) => 2 * one) });
   expect(await runHandler(double, 2)).toMatchObject({ outcome: 'succeeded', result: 4 });
   const saver = batchHandler({ size: 5, run: (_, context) => (context as never as { save(): void }).save() });
   expect((await runHandler(saver, 2)).error?.message).toContain('has no save');
@@ -87,7 +101,7 @@ test.each<[SubmitOptions, string]>([
 describe('a batch handler in a cluster', () => {
   test('gets full batches of one key, also of tasks that were submitted before its worker', async () => {
     const calls: string[] = [];
-    const run = (numbers: number[], { key, log }: BatchContext) => {
+    const run = (numbers: readonly number[], { key, log }: BatchContext) => {
       calls.push(`${key} ${numbers.length}`);
       log('called');
       return numbers.map((one) => `${key}${one}`);
@@ -109,9 +123,36 @@ describe('a batch handler in a cluster', () => {
     expect((await once.result()) satisfies string).toBe('c1');
   });
 
+  test('never writes an error that quotes a sensitive payload to a task without its paths', async () => {
+    const run = (cards: readonly unknown[]) => Promise.reject(new Error(JSON.stringify(cards)));
+    const reeve = await serve({ handlers: { quote: batchHandler({ size: 2, wait: '1h', run }) } });
+    const secret = { handler: 'quote', payload: { card: 'secret' }, sensitive: ['card'] };
+    const plain = { handler: 'quote', payload: { card: 'none' } };
+    const tasks = await reeve.submitAll([secret, plain, secret, plain]);
+    const statuses = await Promise.all(tasks.map((task) => task.finished()));
+    expect(statuses.map((status) => JSON.stringify(status).includes('secret'))).toEqual([true, false, true, false]);
+  });
+
+  test.each([3, 20])('shows a call of %i tasks as one busy slot', async (size) => {
+    const [name, { promise, resolve }] = [`hold${size}`, deferred()];
+    let calls = 0;
+    const run = async () => {
+      calls += 1;
+      await promise;
+    };
+    const reeve = await serve({ handlers: { [name]: batchHandler({ size, wait: '1h', run }) }, concurrency: 4 });
+    const tasks = await reeve.submitAll(range(2 * size).map(() => ({ handler: name })));
+    await eventually(() => calls === 2, { what: 'both calls start' });
+    const [workers, { busySlots }] = await Promise.all([reeve.workers(), reeve.status()]);
+    resolve();
+    await Promise.all(tasks.map((task) => task.finished()));
+    expect(workers).toContainEqual(expect.objectContaining({ assigned: 2 * size, calls: 2 }));
+    expect(busySlots).toBe(2);
+  });
+
   test('splits through the primary without a retry, and retries a failed item alone', async () => {
     const sizes: number[] = [];
-    const run = (numbers: number[], { items }: BatchContext) => {
+    const run = (numbers: readonly number[], { items }: BatchContext) => {
       sizes.push(numbers.length);
       if (numbers.includes(0)) throw new DoNotRetry('zero');
       return numbers.map((one, at) => (one === 7 && items[at]?.retriesLeft ? new Error('flaky') : one));
@@ -125,7 +166,7 @@ describe('a batch handler in a cluster', () => {
 
   test('continues for the others when a task is cancelled, and is aborted once all are', async () => {
     const calls: { readonly signal: AbortSignal; readonly finish: () => void }[] = [];
-    const run = async (_: unknown[], { signal }: BatchContext) => {
+    const run = async (_: readonly unknown[], { signal }: BatchContext) => {
       const { promise, resolve: finish } = deferred();
       calls.push({ signal, finish });
       signal.addEventListener('abort', () => finish());

@@ -46,11 +46,10 @@ spec:
         threshold: "{{ $slots }}"
         # Without a primary there is no result, and KEDA keeps the current replicas.
         ignoreNullValues: "false"
-        # Running tasks, plus those that wait only for a worker. Paused, limited and delayed tasks need none.
+        # Running tasks, plus those that wait only for a worker. A batch counts once. Paused, limited and delayed tasks need none.
         # Tasks that no running worker can take count as one: they wake this group, but may be meant for another.
         query: >-
-          (sum(reeve_tasks{ {{- $queues -}} ,state="running"}) or 0 * max(reeve_primary{ {{- $cluster -}} } == 1))
+          (sum(reeve_queue_slots_needed{ {{- $queues -}} }) or 0 * max(reeve_primary{ {{- $cluster -}} } == 1))
           + (clamp_max(sum(reeve_tasks_blocked{ {{- $queues -}} ,reason=~"{{ join "|" $unmet }}"}), 1) or vector(0))
-          + (sum(reeve_tasks_blocked{ {{- $queues -}} ,reason=~"no_worker|queue_not_served|slots_busy|resources_busy|workers_draining"}) or vector(0))
 {{- end }}
 {{- end }}

@@ -224,8 +224,8 @@ describeWith('the Helm chart', programPath('helm'))('the Helm chart', () => {
     });
     const input_series = [
       series('reeve_primary', '', '1 1 0'),
-      series('reeve_tasks', 'queue="mail.out",state="running"', '_ 4 stale'),
-      series('reeve_tasks', 'queue="mail-out",state="running"', '100 100 stale'),
+      series('reeve_queue_slots_needed', 'queue="mail.out"', '_ 11 stale'),
+      series('reeve_queue_slots_needed', 'queue="mail-out"', '100 100 stale'),
       series('reeve_tasks_blocked', 'queue="mail.out",reason="slots_busy"', '_ 7 stale'),
       series('reeve_tasks_blocked', 'queue="mail.out",reason="key_limited"', '50 50 stale'),
       series('reeve_tasks_blocked', 'queue="mail.out",reason="handler_not_loaded"', '_ 30 stale'),

@@ -16,6 +16,7 @@ export class TermMetrics {
   readonly #ticks: Counter<'namespace' | 'result'>;
   readonly #tasks: Gauge<'namespace' | 'queue' | 'state'>;
   readonly #oldest: Gauge<'namespace' | 'queue'>;
+  readonly #needed: Gauge<'namespace' | 'queue'>;
   readonly #blocked: Gauge<'namespace' | 'queue' | 'reason'>;
   readonly #workers: Gauge<'namespace' | 'fleet' | 'state'>;
   readonly #slots: Gauge<'namespace' | 'fleet' | 'state'>;
@@ -51,6 +52,9 @@ export class TermMetrics {
     this.#blocked = new Gauge(
       named('reeve_tasks_blocked', 'Due tasks that cannot start, by reason', 'queue', 'reason'),
     );
+    this.#needed = new Gauge(
+      named('reeve_queue_slots_needed', 'Tasks that run or wait only for a worker. A batch counts once.', 'queue'),
+    );
     this.#pinned = new Gauge(named('reeve_pinned_tasks', 'Unfinished tasks that are pinned to a release', 'release'));
     this.#workers = new Gauge(named('reeve_workers', 'Connected workers, by state', 'fleet', 'state'));
     this.#resources = new Gauge(
@@ -81,6 +85,7 @@ export class TermMetrics {
   refresh(master: RunningMaster): void {
     for (const gauge of [this.#tasks, this.#oldest, this.#blocked, this.#workers, this.#slots, this.#resources])
       gauge.reset();
+    this.#needed.reset();
     this.#pinned.reset();
     this.#tenants.reset();
     this.#health.reset();
@@ -100,6 +105,7 @@ export class TermMetrics {
     const labels = { namespace, queue: this.#labels.of('queue', survey.queue) };
     for (const state of ['ready', 'delayed', 'held', 'running'] as const)
       this.#tasks.inc({ ...labels, state }, survey[state]);
+    this.#needed.inc(labels, survey.slotsNeeded);
     for (const [reason, tasks] of survey.blocked) this.#blocked.inc({ ...labels, reason }, tasks);
   }
 

@@ -100,7 +100,7 @@ function groupByHost(workers: readonly WorkerSummary[], known: readonly KnownHos
     // A console's notification worker offers no capacity for tasks.
     const counted = here.filter(({ record }) => record?.queues.some((queue) => queue !== NOTICE_QUEUE) ?? true);
     const slots = counted.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0);
-    const busy = counted.reduce((sum, { assigned }) => sum + assigned, 0);
+    const busy = counted.reduce((sum, { assigned, calls = assigned }) => sum + calls, 0);
     return { host, workers: here, slots, busy, ...(drain && { drain }) };
   });
 }

@@ -145,9 +145,7 @@ function pageName(page: string): string {
 
 /** Summarizes the cluster in one line. */
 function ClusterSummary({ now, isHealthy }: { readonly now: Overview; readonly isHealthy: boolean }) {
-  const { primary, workers, masters, slots, tasks, coordinators } = now;
-  // Workers prefetch short tasks, so more tasks can be assigned than there are slots.
-  const busy = Math.min(tasks.running ?? 0, slots);
+  const { primary, workers, masters, slots, busySlots, coordinators } = now;
   const backups = masters - (primary === undefined ? 0 : 1);
   return (
     <p class="cluster-summary">
@@ -157,8 +155,8 @@ function ClusterSummary({ now, isHealthy }: { readonly now: Overview; readonly i
         </span>
       )}
       {primary === undefined ? 'No primary master' : `Primary: ${primary.masterId}`}
-      {backups > 0 && ` (${numberText(backups)} on standby)`}. {countText(workers, 'worker')}, {numberText(busy)} of{' '}
-      {countText(slots, 'slot')} busy.
+      {backups > 0 && ` (${numberText(backups)} on standby)`}. {countText(workers, 'worker')}, {numberText(busySlots)}{' '}
+      of {countText(slots, 'slot')} busy.
       {coordinators?.status === 'whole' && ` ${countText(coordinators.known, 'coordinator')} online.`}
     </p>
   );

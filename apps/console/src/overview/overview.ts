@@ -1,5 +1,5 @@
 import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
-import { BLOB_WAIT, countSlots, listBlobWaits, NOTICE_QUEUE } from '@reeve/tasks';
+import { BLOB_WAIT, countBusySlots, countSlots, listBlobWaits, NOTICE_QUEUE } from '@reeve/tasks';
 import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
@@ -41,6 +41,7 @@ export function buildOverview(sources: OverviewSources): Overview {
     workers: workers.length,
     ...(coordinators && { coordinators: summarizeEnsemble(coordinators) }),
     slots: countSlots(workers),
+    busySlots: countBusySlots(workers),
     tasks: counts,
     queues,
     reasons: summarizeReasons(waiting, listBlobWaits(workers).length),

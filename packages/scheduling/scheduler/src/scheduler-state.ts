@@ -371,7 +371,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #onFinished(view: TaskView, before: Phase): void {
-    if (before === 'assigned' && !view.pending?.isPassenger) {
+    if (before === 'assigned' && view.pending?.freesSlot !== false) {
       this.#workerLoads.get(view.workerId)?.countEnded();
       this.shares.countEnded(view.pending, this.#clock.now);
     }

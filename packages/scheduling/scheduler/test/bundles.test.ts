@@ -64,6 +64,7 @@ describe('the tasks of a batch handler', () => {
     { keys: ['api:b'] },
     { fairnessKey: 'b' },
     { encryptionKeyId: 'b' },
+    { sensitive: ['card'] },
     { timeoutMs: 5 },
   ])('share no bundle with tasks that have %j, even if they were read before the worker joined', (other) => {
     const own = { tags: { tenant: 'a' } };
@@ -75,6 +76,23 @@ describe('the tasks of a batch handler', () => {
       [0, 1, 5],
       [2, 3, 4],
     ]);
+  });
+
+  test('share a bundle only with the same sensitive paths, in any order', () => {
+    const stage = new Stage()
+      .add(1, { sensitive: ['card', 'name'] })
+      .add(1)
+      .add(1, { sensitive: ['name'] })
+      .add(2, { sensitive: ['name', 'card'] });
+    expect(stage.join('a').start()).toEqual([[0, 3, 4]]);
+  });
+
+  test.each(['startWithinMs', 'deadlineMs'])('wait for at most half of the shortest %s', (name) => {
+    const stage = new Stage().join('a').add(1, { [name]: 60_000 });
+    expect(stage.start()).toEqual([]);
+    expect(stage.add(1, { [name]: 600 }).start(10)).toEqual([]);
+    expect(stage.state.dueAt).toBe(START + 300);
+    expect(stage.start(300)).toEqual([[0, 1]]);
   });
 
   test.each<Partial<TaskSpec>>([{ repeat: 'once' }, { keys: ['api:a'], cost: { api: 2 } }])(
@@ -144,6 +162,24 @@ describe('a bundle', () => {
     ]);
     expect(stage.end(0, 2, 3).start()).toEqual([]);
     expect(stage.end(1).start()).toEqual([[6, 7, 8]]);
+  });
+
+  test('counts as one ended attempt, whether its tasks finish or are retried', () => {
+    const stage = new Stage().join('a').add(6);
+    stage.start();
+    const [load] = stage.state.workerLoads;
+    expect([stage.end(0, 1) && load?.ended, stage.end(2) && load?.ended]).toEqual([0, 1]);
+    const history = [{ attempt: 1, workerId: 'a' }] as never;
+    for (const n of [3, 4, 5])
+      stage.retry(idOf(START + n), 'a', { attempts: 1, workersLost: 0, notBefore: START, history });
+    stage.read();
+    expect(load?.ended).toBe(2);
+  });
+
+  test('needs one slot of its queue, whether it runs or waits for a worker', () => {
+    const stage = new Stage().join('a', { slots: 1 }).add(9);
+    stage.start();
+    expect(stage.state.statistics.survey()).toMatchObject([{ running: 3, ready: 6, slotsNeeded: 3 }]);
   });
 
   test('takes one token, and all its tasks must start in time', () => {

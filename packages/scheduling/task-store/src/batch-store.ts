@@ -225,24 +225,24 @@ export async function findBatched(
   return { ...FIRST_ATTEMPT, workerId, since, fence };
 }
 
-/** Maps each task that a live worker holds only through a batch to that worker. */
+/** Maps each task that a live worker holds only through a batch to that batch. */
 export async function readBatchedTasks(
   client: Coordination,
   layout: Layout,
   options?: RequestOptions,
-): Promise<ReadonlyMap<TaskId, string>> {
+): Promise<ReadonlyMap<TaskId, FoundBatch>> {
   const batches = await readBatches(client, layout, options);
   if (batches.length === 0) return new Map();
   const [living = []] = await listAll(client, [layout.workers], options);
   const owners = batches.filter(({ workerId }) => living.includes(workerId));
-  const given = owners.flatMap(({ workerId, taskIds }) => taskIds.map((taskId) => ({ taskId, workerId })));
+  const given = owners.flatMap((batch) => batch.taskIds.map((taskId) => ({ taskId, batch })));
   const ended = await existAll(
     client,
     given.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]),
     options,
   );
   const open = given.filter((_, at) => ended[2 * at] !== true && ended[2 * at + 1] !== true);
-  return new Map(open.map(({ taskId, workerId }) => [taskId, workerId]));
+  return new Map(open.map(({ taskId, batch }) => [taskId, batch]));
 }
 
 async function listAll(

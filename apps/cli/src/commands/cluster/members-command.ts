@@ -75,7 +75,11 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
     { head: 'WORKER', text: ({ workerId }) => workerId },
     { head: 'HOST', text: ({ record }) => record?.host ?? '?' },
     { head: 'PID', text: ({ record }) => String(record?.pid ?? '?'), align: 'right' },
-    { head: 'BUSY', text: ({ assigned, record }) => `${assigned}/${record?.slots ?? '?'}`, align: 'right' },
+    {
+      head: 'BUSY',
+      text: ({ assigned, calls = assigned, record }) => `${calls}/${record?.slots ?? '?'}`,
+      align: 'right',
+    },
     { head: 'UP', text: ({ record }) => (record === undefined ? '?' : ago(record.startedAt, now)), align: 'right' },
     {
       head: 'PHASE',

@@ -121,7 +121,7 @@ async function watchStatus(context: Context): Promise<ExitCode> {
 /** Formats the cluster overview as text. */
 export function formatOverview(overview: Status, output: Pick<Output, 'colors' | 'width'>, now: number): string {
   const { colors } = output;
-  const { primary, masters, workers, slots, tasks, reasons, oldestWaitingSince } = overview;
+  const { primary, masters, workers, slots, busySlots, reasons, oldestWaitingSince } = overview;
   const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
   const sampled = overview.areReasonsSampled ? '~' : '';
   const oldest =
@@ -142,7 +142,7 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
       ['outbox', outboxLines(overview)],
       ['events', subscriptionLines(overview)],
       ['masters', String(masters)],
-      ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
+      ['workers', `${workers}, ${busySlots} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],
       ['lost', lostLines(overview)],
       [

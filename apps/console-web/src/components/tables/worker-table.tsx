@@ -87,14 +87,13 @@ function renderName({ workerId, record, problem, drain }: WorkerSummary) {
   );
 }
 
-export function SlotUsage({ worker: { record, assigned } }: { readonly worker: WorkerSummary }) {
+export function SlotUsage({ worker: { record, assigned, calls = assigned } }: { readonly worker: WorkerSummary }) {
   const slots = record?.slots ?? 0;
-  const busy = Math.min(assigned, slots);
+  const busy = Math.min(calls, slots);
   return (
     <>
-      <meter min={0} max={Math.max(1, slots)} value={busy} aria-label={`${assigned} of ${slots} slots`} /> {busy}/
-      {slots}
-      {assigned > slots && <span class="detail"> +{assigned - slots} queued</span>}
+      <meter min={0} max={Math.max(1, slots)} value={busy} aria-label={`${calls} of ${slots} slots`} /> {busy}/{slots}
+      {calls > slots && <span class="detail"> +{calls - slots} queued</span>}
     </>
   );
 }

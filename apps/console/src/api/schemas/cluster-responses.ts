@@ -131,6 +131,7 @@ export const overview = z
     masters: count,
     workers: count,
     slots: count,
+    busySlots: count.describe('Slots in use. A call of a batch handler takes one.'),
     tasks: z.record(taskState, count).describe('Number of tasks by state.'),
     queues: z.array(queue),
     reasons: z
@@ -154,6 +155,7 @@ const worker = z
   .looseObject({
     workerId: z.string(),
     assigned: count.describe('Tasks assigned to the worker, running or queued.'),
+    calls: count.optional().describe('Like `assigned`, but a batch counts once. Present if it has a batch handler.'),
     resourcesInUse: z
       .record(z.string(), z.number())
       .optional()

@@ -25,7 +25,8 @@ export function surveyFleets(state: Pick<SchedulerState, 'workerLoads' | 'resour
       resources: new Map(),
     };
     fleets.set(fleet, survey);
-    const busy = Math.min(load.tasks - load.reserved, slots);
+    // `reserved` counts each task of a bundle, and `tasks` only one.
+    const busy = Math.max(0, Math.min(load.tasks - load.reserved, slots));
     survey.workers[phase] += 1;
     survey.slots.busy += busy;
     survey.slots[phase === 'accepting' ? 'free' : 'draining'] += slots - busy;

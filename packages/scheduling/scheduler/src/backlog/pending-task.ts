@@ -2,8 +2,10 @@ import {
   type Assignment,
   addOrderedKeys,
   type Bundle,
+  type DeadlineTimes,
   findKeepableKeys,
   findNextCost,
+  hasDeadline,
   isDebounced,
   isTurnedOff,
   NOT_STARTED,
@@ -13,6 +15,7 @@ import {
   type TaskRequirements,
   type TaskSpec,
   taskIdTime,
+  toDeadlineTimes,
   toNextAssignment,
   toTaskProgress,
 } from '@reeve/tasks';
@@ -124,6 +127,8 @@ class Details {
   history = UNTRIED;
   reservedFor: WorkerLoad | undefined = undefined;
   bundle: RunningBundle | undefined = undefined;
+  leftBundleEarly = false;
+  deadlines: DeadlineTimes | undefined = undefined;
   isOutdated = false;
   wasRead = false;
   isUnlimited = false;
@@ -185,6 +190,7 @@ export class PendingTask {
       if (isDebounced(spec)) PendingTask.#edit(this).debounceHash = spec.unique.hash;
       PendingTask.#edit(this).headStartMs = Math.max(0, Math.round(spec.submittedAt - since));
     }
+    if (hasDeadline(spec)) PendingTask.#edit(this).deadlines = toDeadlineTimes(spec);
     if (isTurnedOff(spec, 'repeat')) PendingTask.#edit(this).isOnceOff = true;
     if (spec.keys === undefined) return;
     const details = PendingTask.#edit(this);
@@ -239,6 +245,12 @@ export class PendingTask {
   /** When it began to wait for a worker. */
   get readySince(): number {
     return Math.max(this.submittedAt, this.notBefore, this.#details.wokenAt);
+  }
+
+  /** When it misses a deadline if it keeps waiting; infinite without one. */
+  get expiresAt(): number {
+    const { startBy = Infinity, finishBy = Infinity } = this.#details.deadlines ?? {};
+    return this.attempts === 0 ? Math.min(startBy, finishBy) : finishBy;
   }
 
   /** Records the end of a suspension: its timer, or `now` if something else has woken it. */
@@ -367,7 +379,9 @@ export class PendingTask {
   }
 
   set reservedFor(load: WorkerLoad | undefined) {
-    PendingTask.#edit(this).reservedFor = load;
+    const details = PendingTask.#edit(this);
+    details.reservedFor = load;
+    if (load !== undefined) details.leftBundleEarly = false;
   }
 
   /** Its bundle, while it is reserved or assigned. */
@@ -377,6 +391,21 @@ export class PendingTask {
 
   set bundle(bundle: RunningBundle | undefined) {
     PendingTask.#edit(this).bundle = bundle;
+  }
+
+  /** Leaves its bundle, if it has one. Returns the new carrier, if there is one. */
+  leaveBundle(): TaskId | undefined {
+    const { bundle } = this.#details;
+    if (bundle === undefined) return undefined;
+    PendingTask.#edit(this).leftBundleEarly = bundle.hasPassengers;
+    this.bundle = undefined;
+    return bundle.remove(this.taskId);
+  }
+
+  /** Whether the end of its latest attempt frees a slot. In a bundle, only that of the last task does. */
+  get freesSlot(): boolean {
+    const { bundle, leftBundleEarly } = this.#details;
+    return !(bundle?.hasPassengers ?? leftBundleEarly);
   }
 
   /** Whether another task of its bundle counts in its place. */

@@ -183,9 +183,7 @@ export class TaskBacklog {
   }
 
   #leaveBundle(task: PendingTask): void {
-    if (task.bundle === undefined) return;
-    const carrier = task.bundle.remove(task.taskId);
-    task.bundle = undefined;
+    const carrier = task.leaveBundle();
     const view = carrier && this.#findView(carrier);
     if (view !== undefined) this.updateUsage(view);
   }

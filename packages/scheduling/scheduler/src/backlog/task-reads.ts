@@ -251,6 +251,7 @@ export class TaskReads {
   #countRetried(task: PendingTask, { history }: RetryRecord): void {
     const last = history?.at(-1);
     if (task.requirements === undefined || last === undefined || last.attempt <= task.attempts) return;
+    if (!task.freesSlot) return;
     this.#workerLoads.get(last.workerId)?.countEnded();
     this.#backlog.shares.countEnded(task, this.#clock.now);
   }

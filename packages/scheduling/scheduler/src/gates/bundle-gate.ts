@@ -13,6 +13,14 @@ export function countFull({ size, half }: Bundling): number {
   return Math.min(size, half?.size ?? size);
 }
 
+/** A task with a deadline waits for others for at most half of its time, which leaves the rest for getting a slot and running. */
+function findLatestStart(readyQueue: ReadyQueue): number {
+  let latest = Infinity;
+  for (const { readySince, expiresAt } of readyQueue.tasks())
+    latest = Math.min(latest, Math.floor((readySince + expiresAt) / 2));
+  return latest;
+}
+
 /**
  * Blocks the ready queue of a batch handler until it fills a bundle, or a task has waited long enough. The wait counts
  * from the stored times of the tasks, so it continues in the next term.
@@ -45,7 +53,7 @@ export class BundleGate implements Gate {
     const shortSince = this.#shortSince.getOrInsert(requirements, this.#now);
     const dueAt = Math.max(readyQueue.readySince + waitMs, shortSince + Math.min(waitMs, LINGER_MS));
     // The clock of a producer may be ahead.
-    const leftMs = Math.min(dueAt, shortSince + waitMs) - this.#now;
+    const leftMs = Math.min(dueAt, shortSince + waitMs, findLatestStart(readyQueue)) - this.#now;
     return leftMs > 0 ? [toClosed('batch_filling', requirements.handler as string, leftMs)] : NONE;
   }
 

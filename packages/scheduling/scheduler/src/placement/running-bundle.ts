@@ -16,6 +16,10 @@ export class RunningBundle {
     this.#load = load;
   }
 
+  get hasPassengers(): boolean {
+    return this.#passengers.size > 0;
+  }
+
   add(passenger: TaskId): void {
     this.#passengers.add(passenger);
     this.#load.passengers += 1;

@@ -9,8 +9,18 @@ import {
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { QueueCount } from '../delay-index/queue-numbers.ts';
+import { countFull } from '../gates/bundle-gate.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
+
+/** The reasons that another worker like the present ones would remove. */
+const LACKS_WORKER: ReadonlySet<string> = new Set<WaitingReason['code']>([
+  'no_worker',
+  'queue_not_served',
+  'slots_busy',
+  'resources_busy',
+  'workers_draining',
+]);
 
 /** Statistics on the tasks of one queue whose specs have been read. */
 export interface QueueSurvey {
@@ -23,6 +33,8 @@ export interface QueueSurvey {
   held: number;
   /** Tasks assigned to workers. */
   running: number;
+  /** Tasks that are assigned or wait only for a worker. A bundle counts once. */
+  slotsNeeded: number;
   /** When the longest-waiting ready task became ready, in milliseconds since the epoch. Paused tasks are excluded. */
   readySince?: number;
   /** The number of due tasks blocked by each reason. Tasks that were handed back also count in their backoff. */
@@ -63,6 +75,7 @@ export function surveyQueues({
       delayed: 0,
       held: 0,
       running: 0,
+      slotsNeeded: 0,
       blocked: new Map(),
     };
     found.set(queue, known);
@@ -71,8 +84,11 @@ export function surveyQueues({
   for (const { record, worker } of loads) {
     for (const queue of record.queues) ensureSurvey(queue);
     for (const taskId of worker.tasks) {
-      const requirements = pendingOf(taskId)?.requirements;
-      if (requirements !== undefined) ensureSurvey(requirements.queue).running += 1;
+      const task = pendingOf(taskId);
+      if (task?.requirements === undefined) continue;
+      const survey = ensureSurvey(task.requirements.queue);
+      survey.running += 1;
+      if (!task.isPassenger) survey.slotsNeeded += 1;
     }
   }
   for (const { queue, tasks } of indexed) ensureSurvey(queue).delayed += tasks;
@@ -97,9 +113,8 @@ export function surveyQueues({
     const workerReason = hasUnreadWorkers && !readyQueue.isServed ? undefined : findWorkerReason(readyQueue, workers);
     // The tasks of a batch handler share their keys, and are not parked.
     const limit = gates.findQueueBlock(head) ?? (requirements.bundling && gates.findKeyBlock(head)?.allowance);
-    const reason = workerReason ?? limit?.code ?? 'next_in_line';
-    if (reason !== 'next_in_line') block(survey, reason, ready);
-    else if (lacksResources(readyQueue)) block(survey, 'resources_busy', ready);
+    const reason = workerReason ?? limit?.code ?? (lacksResources(readyQueue) ? 'resources_busy' : undefined);
+    if (reason !== undefined) blockReady(survey, reason, readyQueue);
   }
   for (const line of gates.blocked.lines())
     for (const { readyQueue, size } of line.sections())
@@ -107,6 +122,12 @@ export function surveyQueues({
   for (const { queue, change, tasks } of missingChanges)
     block(ensureSurvey(queue), describeMissingChange(change).code, tasks);
   return [...found.values()];
+}
+
+function blockReady(survey: QueueSurvey, reason: WaitingReason['code'], { ready, requirements }: ReadyQueue): void {
+  block(survey, reason, ready);
+  const { bundling } = requirements;
+  if (LACKS_WORKER.has(reason)) survey.slotsNeeded += Math.ceil(ready / (bundling ? countFull(bundling) : 1));
 }
 
 function block({ blocked }: QueueSurvey, reason: WaitingReason['code'], tasks: number): void {

@@ -1,6 +1,8 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { readBatchedTasks, toRecordResult } from '@reeve/task-store';
 import {
+  type Bundle,
+  decodeAssignment,
   decodePrimary,
   findValue,
   isNotificationWorker,
@@ -18,6 +20,11 @@ export interface WorkerSummary {
   readonly record?: WorkerRecord;
   /** The number of assigned tasks, both running and about to start. */
   readonly assigned: number;
+  /**
+   * Like `assigned`, but a batch counts once, as it does towards slots. Present if the worker has a batch handler.
+   * Estimated if such workers have more than 5,000 tasks in all.
+   */
+  readonly calls?: number;
   readonly problem?: string;
   /** Present while the worker's host is drained. Its `phase` is then `draining`. */
   readonly drain?: {
@@ -45,6 +52,14 @@ export interface PrimarySummary extends PrimaryRecord {
 }
 
 const RECORDS_PER_READ = 100;
+const ASSIGNMENTS_READ_MAX = 5_000;
+
+/** A worker, with the names of its single assignments and the bundle of each of its other tasks. */
+interface AssignedWorker {
+  readonly worker: WorkerSummary;
+  readonly names: readonly string[];
+  readonly batched: readonly { readonly bundle?: Bundle }[];
+}
 
 /** Reads the connected workers and masters. */
 export class MembershipReader {
@@ -67,15 +82,40 @@ export class MembershipReader {
         { op: 'getChildren', path: this.#layout.assignmentsOf(workerId) } as const,
       ]),
     );
-    const batched = [...(await readBatchedTasks(this.#client, this.#layout, this.#request)).values()];
+    const batches = (await readBatchedTasks(this.#client, this.#layout, this.#request)).values();
+    const byWorker = Map.groupBy(batches, ({ workerId }) => workerId);
     const withDrain = await this.#drains();
-    return workerIds.flatMap((workerId, at): readonly WorkerSummary[] => {
+    const found = workerIds.flatMap((workerId, at): readonly AssignedWorker[] => {
       const record = results[2 * at];
       if (record === undefined || !('data' in record)) return [];
-      const inBatches = batched.filter((owner) => owner === workerId).length;
-      const assigned = toChildNames(results[2 * at + 1]).length + inBatches;
-      return [withDrain({ workerId, assigned, ...decodeWorkerAnnouncement(record.data) })];
+      const [names, batched] = [toChildNames(results[2 * at + 1]), byWorker.get(workerId) ?? []];
+      const assigned = names.length + batched.length;
+      return [{ worker: withDrain({ workerId, assigned, ...decodeWorkerAnnouncement(record.data) }), names, batched }];
     });
+    return this.#addCalls(found);
+  }
+
+  /** Only an assignment names its bundle, so this reads those of the workers with batch handlers, or a sample. */
+  async #addCalls(found: readonly AssignedWorker[]): Promise<readonly WorkerSummary[]> {
+    const batching = found.filter(({ worker }) =>
+      Object.values(worker.record?.declared ?? {}).some((one) => one.batch),
+    );
+    const stride = Math.ceil(batching.reduce((sum, { names }) => sum + names.length, 0) / ASSIGNMENTS_READ_MAX);
+    const sample = batching.flatMap(({ worker: { workerId }, names }) =>
+      names.filter((_, at) => at % stride === 0).map((name) => ({ workerId, name })),
+    );
+    const results = await this.#read(
+      sample.map(({ workerId, name }) => ({ op: 'getData', path: `${this.#layout.assignmentsOf(workerId)}/${name}` })),
+    );
+    const read = Map.groupBy(results, (_, at) => sample[at]?.workerId);
+    const calls = new Map(
+      batching.map(({ worker, batched }) => {
+        const own = read.get(worker.workerId) ?? [];
+        const single = own.flatMap((one) => findValue(toRecordResult('assignment', one, decodeAssignment)) ?? []);
+        return [worker, countCalls(batched, 1) + countCalls(single, stride)];
+      }),
+    );
+    return found.map(({ worker }) => (calls.has(worker) ? { ...worker, calls: calls.get(worker) as number } : worker));
   }
 
   /** Returns a function that marks workers on drained hosts, and retired fleet workers. */
@@ -138,6 +178,12 @@ export class MembershipReader {
   #read(parts: Parameters<Coordination['multiRead']>[0]): Promise<readonly ReadResult[]> {
     return bulkRead(this.#client, { parts, perRequest: RECORDS_PER_READ, request: this.#request });
   }
+}
+
+/** Counts the calls among tasks of which each stands for `stride` tasks. */
+function countCalls(tasks: readonly { readonly bundle?: Bundle }[], stride: number): number {
+  const sizes = new Map(tasks.map(({ bundle }, at) => [bundle?.id ?? at, bundle?.size ?? 1]));
+  return Math.round(sizes.values().reduce((sum, size) => sum + Math.max(1, stride / size), 0));
 }
 
 function toMasterSummary(candidate: ReadResult, primary: PrimarySummary | undefined): readonly MasterSummary[] {

@@ -3,6 +3,7 @@ import { getDueAt } from '@reeve/task-index';
 
 import { ThrottleReader } from '@reeve/task-store';
 import {
+  countBusySlots,
   countSlots,
   describeMissingChange,
   describeOpenBreaker,
@@ -75,6 +76,7 @@ export class OverviewReader {
       masters: masters.length,
       workers: workers.length,
       slots: countSlots(workers),
+      busySlots: countBusySlots(workers),
       tasks: toTaskCounts(counted, sizes),
       counts: counted.counts,
       queues: toQueueSummaries(counted),

@@ -47,6 +47,8 @@ export interface Overview {
   readonly workers: number;
   /** The total slots of all workers. */
   readonly slots: number;
+  /** The slots in use. A call of a batch handler takes one. */
+  readonly busySlots: number;
   /** The tasks that the coordinators hold. */
   readonly tasks: TaskCounts;
   /** `estimated`: no primary provided counts in time, so the outcomes and queues are extrapolated from a sample. */

@@ -47,7 +47,8 @@ export async function listBuckets(
  * them.
  */
 export async function scanAssignments(client: Coordination, { layout, request }: ScanOptions): Promise<Running> {
-  const running = new Map(await readBatchedTasks(client, layout, request));
+  const batched = await readBatchedTasks(client, layout, request);
+  const running = new Map(batched.entries().map(([taskId, { workerId }]) => [taskId, workerId]));
   const [workerIds = []] = await listFolders(client, [layout.workers], request);
   const paths = workerIds.map((workerId) => layout.assignmentsOf(workerId));
   for (const [at, taskIds] of (await listFolders(client, paths, request)).entries()) {

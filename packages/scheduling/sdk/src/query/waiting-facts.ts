@@ -74,8 +74,10 @@ export async function readWaitingFacts(
 /** Returns the function that explains why a task waits at `now`. */
 export function buildExplainer(facts: WaitingFacts, now: number): (task: OwnRecords) => WaitingReason {
   const { settings, keys, throttles, woken, parents, held } = facts;
-  const workers = facts.workers.flatMap(({ workerId, record, assigned }): BusyWorker[] =>
-    record === undefined ? [] : [{ record, assigned, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
+  const workers = facts.workers.flatMap(({ workerId, record, assigned, calls = assigned }): BusyWorker[] =>
+    record === undefined
+      ? []
+      : [{ record, assigned: calls, parents: parents.get(workerId) ?? 0, held: held.get(workerId) }],
   );
   return (task) => {
     const step = toStepSpec(task);

@@ -15,7 +15,7 @@ import { describeBusyResources, describeUnofferedNeeds } from './explain-resourc
 import { formatWait } from './format-wait.ts';
 import { describeThrottle, type Throttle } from './throttle-reason.ts';
 
-/** A worker and its number of assigned tasks. */
+/** A worker and its number of assigned tasks, in which a bundle counts once. */
 export interface BusyWorker {
   readonly record: WorkerRecord;
   readonly assigned: number;

@@ -25,6 +25,17 @@ export function countSlots(
   );
 }
 
+interface LoadedWorker {
+  readonly record?: Pick<WorkerRecord, 'queues' | 'slots'> | undefined;
+  readonly assigned: number;
+  readonly calls?: number | undefined;
+}
+
+/** Counts those of the slots that are in use. A prefetched task takes none, and a bundle takes one. */
+export function countBusySlots(workers: readonly LoadedWorker[]): number {
+  return workers.reduce((sum, worker) => sum + Math.min(worker.calls ?? worker.assigned, countSlots([worker])), 0);
+}
+
 /** The handler of notification tasks. */
 export const NOTICE_HANDLER = 'reeve.notify';
 

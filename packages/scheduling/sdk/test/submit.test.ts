@@ -1,4 +1,5 @@
-import { beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { Client } from '@reeve/client';
 import { TaskChangesStore } from '@reeve/task-store';
 import { eventually, startFaultProxy } from '@reeve/testkit';
 import * as z from 'zod';
@@ -319,7 +320,11 @@ describe('submit()', () => {
 
   test('rejects a root under which no master has run', async () => {
     const elsewhere = await stage.reeve({ root: '/elsewhere' });
+    const multi = jest.spyOn(Client.prototype, 'multi');
     await expect(elsewhere.submit('resize')).rejects.toMatchObject({ code: 'not_initialised' });
+    // A write could meet the first master's folders halfway, and store some tasks in spite of the error.
+    expect(multi).not.toHaveBeenCalled();
+    multi.mockRestore();
   });
 });
 

@@ -52,7 +52,7 @@ export class Admission {
   /**
    * Returns undefined if the tasks may be written at once. Concurrent calls share one read, and keep their order.
    *
-   * @throws ReeveError `namespace_full`, `queue_full`, `refused`
+   * @throws ReeveError `namespace_full`, `queue_full`, `not_initialised`, `refused`
    */
   check(tasks: readonly Applicant[], options: CallOptions): Promise<void> | undefined {
     // A later submit must not pass those that wait for a read.
@@ -130,6 +130,7 @@ export class Admission {
     const found = await client.multiRead([full, fullQueues, dataVersion].map((path) => ({ op: 'getData', path })));
     // Submits work on older data, but are refused on newer data.
     toDataRecord(this.#layout, found[2]);
+    if (found[2]?.ok === false && found[2].code === 'no_node') await this.#requireRoot(client);
     const [namespace, queues] = found.map((result) => ('data' in result ? result.data : null));
     this.#published = {
       namespace: namespace ? decodeFullness(namespace) : undefined,
@@ -137,6 +138,13 @@ export class Admission {
     };
     this.#freshUntil = performance.now() + CACHE_MS;
     return this.#published;
+  }
+
+  /** The folders of a new root could appear between the transactions of a bulk submit, which would then fail only in part. */
+  async #requireRoot(client: Coordination): Promise<void> {
+    const { root, primary } = this.#layout;
+    await client.sync('/');
+    if ((await client.exists(primary)) === undefined) throw new TaskStoreError({ code: 'not_initialised', root });
   }
 
   #findRefusal(tasks: readonly Applicant[], { namespace: fullness, queues }: Published): ReeveError | undefined {

@@ -117,6 +117,8 @@ export interface SentSignal {
 export interface SentAnswer {
   readonly taskId: string;
   readonly wait: string;
+  /** Set if the sender has passed an item of `waits` instead of the name. */
+  readonly startedAt?: number | undefined;
   readonly payload: number;
   readonly start: Moment;
   end?: Moment;

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { Reeve, TaskId } from '@reeve/sdk';
+import type { OpenWait, Reeve, TaskId } from '@reeve/sdk';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';
 import type { Pass, SentAnswer, SentSignal } from './observations.ts';
@@ -61,7 +61,10 @@ export class SignalSender {
     );
   }
 
-  /** Repeats the answers while they may be too early. The last ones are always too late. */
+  /**
+   * Repeats the answers while they may be too early. The last ones are always too late. They name the wait, or pass its item
+   * of `waits` if it has stayed open: a retry may have replaced its request.
+   */
   async #answer(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>, count: number): Promise<void> {
     const { journals, tasks } = this.#recorder.ledger;
     const run = tasks.get(to.taskId)?.runs.at(-1);
@@ -73,10 +76,11 @@ export class SignalSender {
           ({ entry, commit }) =>
             entry.name === to.wait && entry.state === 'succeeded' && commit.position > (run?.start.position ?? 0),
         );
+    let item: OpenWait | undefined;
     for (let isOver = false; !isOver; await sleep(RESEND_MS)) {
       isOver = run?.status !== undefined || hasSucceeded();
-      await Promise.all(Array.from({ length: count }, () => this.#sendAnswer(reeve, to)));
-      await this.#listWaits(reeve, to);
+      await Promise.all(Array.from({ length: count }, () => this.#sendAnswer(reeve, to, item)));
+      item = await this.#listWaits(reeve, to);
     }
   }
 
@@ -106,28 +110,37 @@ export class SignalSender {
     stop.abort();
   }
 
-  async #listWaits(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<void> {
+  /** Resolves to the item of the wait if it is open. */
+  async #listWaits(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<OpenWait | undefined> {
     const recorder = this.#recorder;
     const { taskId, wait } = to;
     const start = recorder.now();
     try {
       const { waits = [] } = await reeve.task(taskId as TaskId).describe();
-      const isListed = waits.some(({ name }) => name === wait);
+      const item = waits.find(({ name }) => name === wait);
+      const isListed = item !== undefined;
       recorder.observations.listings.push({ ...to, start, end: recorder.now(), isListed, source: 'describe()' });
+      return item;
     } catch (error) {
       if (codeOf(error) !== 'task_unknown')
         recorder.report({ rule: 'call-failed', taskId, message: `describe(): ${inspect(error)}` });
+      return undefined;
     }
   }
 
-  async #sendAnswer(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>): Promise<void> {
+  async #sendAnswer(reeve: Reeve, to: Pick<SentAnswer, 'taskId' | 'wait'>, item: OpenWait | undefined): Promise<void> {
     const recorder = this.#recorder;
     const { answers } = recorder.observations;
-    const answer: SentAnswer = { ...to, payload: -1 - answers.length, start: recorder.now() };
+    const answer: SentAnswer = {
+      ...to,
+      startedAt: item?.startedAt,
+      payload: -1 - answers.length,
+      start: recorder.now(),
+    };
     const { taskId, wait, payload } = answer;
     answers.push(answer);
     try {
-      await reeve.task(taskId as TaskId).sendSignal(ANSWER, payload, { wait });
+      await reeve.task(taskId as TaskId).sendSignal(ANSWER, payload, { wait: item ?? wait });
       answer.outcome = 'accepted';
     } catch (error) {
       if (codeOf(error) === 'wait_closed') answer.outcome = 'closed';

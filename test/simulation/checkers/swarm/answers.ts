@@ -2,7 +2,7 @@
 import { toLoserName } from '../../swarm/interpreter.ts';
 import type { SentAnswer, WaitListing } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
-import { type Evidence, type Finding, findCancellation, type Subject } from './subject.ts';
+import { type Evidence, type Finding, findCancellation, isFreshRetry, type Subject } from './subject.ts';
 import { positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 export function* checkAnswers(subject: Subject, evidence: Evidence): Generator<Finding> {
@@ -39,7 +39,7 @@ interface Context {
   readonly writes: Subject['journal'];
 }
 
-function* checkAccepted({ wait, payload, start }: SentAnswer, context: Context): Generator<Finding> {
+function* checkAccepted({ wait, startedAt, payload, start }: SentAnswer, context: Context): Generator<Finding> {
   const { subject, evidence, rivals, writes } = context;
   const fail = (problem: string): Finding => ['answer', `${payload} was accepted for wait ${wait}, ${problem}`];
   const own = writes.filter(({ entry }) => entry.name === wait);
@@ -49,6 +49,10 @@ function* checkAccepted({ wait, payload, start }: SentAnswer, context: Context):
   if (rivals.some((other) => other.outcome === 'accepted' && isOfRun(other))) yield fail('and so was another answer');
   const [first] = own;
   if (first === undefined) return yield fail('which had not begun');
+  if (startedAt === undefined && needsItem(wait, context))
+    yield fail('by its name, although a retry had replaced its request');
+  if (startedAt !== undefined && !own.some(({ entry }) => entry.startedAt === startedAt))
+    yield fail('with the item of an earlier request');
   if (first.commit.atMs + toRemainingMs(first.entry) + SLACK_MS < start.atMs) yield fail('after its timeout');
   if (
     findCancellation(subject, evidence).to + SLACK_MS < start.atMs &&
@@ -58,8 +62,25 @@ function* checkAccepted({ wait, payload, start }: SentAnswer, context: Context):
 }
 
 function* checkRejected(answer: SentAnswer, context: Context): Generator<Finding> {
-  if (isSurelyOpen(answer, context))
-    yield ['answer', `${answer.payload} was rejected, although wait ${answer.wait} was open`];
+  const { wait, startedAt, payload, start } = answer;
+  const current = context.writes.findLast(
+    ({ entry, commit }) => entry.name === wait && commit.position < start.position,
+  );
+  const isAddressed = startedAt === undefined ? !needsItem(wait, context) : startedAt === current?.entry.startedAt;
+  if (isAddressed && isSurelyOpen(answer, context))
+    yield ['answer', `${payload} was rejected, although wait ${wait} was open`];
+}
+
+/** Whether a retry has discarded an earlier request of the wait, or a fresh one any request for an answer. */
+function needsItem(wait: string, { subject, evidence, writes }: Context): boolean {
+  if (writes.some(({ entry }) => entry.name === wait && (entry.generation ?? 0) > 0)) return true;
+  const runs = evidence.subjects.filter(({ task, from }) => task === subject.task && from <= subject.from);
+  const submitted = runs.findLast(({ run }) => !run.isRetry)?.run.start.position ?? 0;
+  const freshStart = runs.findLast(isFreshRetry)?.run.start.position ?? 0;
+  return subject.journal.some(
+    ({ entry, commit }) =>
+      entry.signals?.includes(ANSWER) && submitted < commit.position && commit.position < freshStart,
+  );
 }
 
 function* checkListing(listing: WaitListing, context: Context): Generator<Finding> {

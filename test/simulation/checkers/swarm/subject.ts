@@ -127,11 +127,8 @@ function selectArgs(args: OptionArgs, role: 'all' | 'whole' | 'part'): OptionArg
 
 type Draft = Pick<Subject, 'task' | 'run' | 'job' | 'parent' | 'part' | 'calls'>;
 
-/** A retry resumes the work of a task, unless it is fresh. */
-function identify({ task, run, job, parent, part, calls }: Draft, earlier: readonly Subject[]): string {
-  const place = parent === undefined ? task.id : `${parent.identity}/${part ?? job.name}`;
-  const previous = earlier.findLast(({ identity }) => identity.slice(0, identity.lastIndexOf('#')) === place);
-  const isFresh = calls.some(
+export function isFreshRetry({ run, calls }: Pick<Subject, 'run' | 'calls'>): boolean {
+  return calls.some(
     (call) =>
       call.method === 'retry' &&
       call.isFresh &&
@@ -139,13 +136,19 @@ function identify({ task, run, job, parent, part, calls }: Draft, earlier: reado
       call.start.position < run.start.position &&
       isAuthorOf(call, run),
   );
+}
+
+/** A retry resumes the work of a task, unless it is fresh. */
+function identify({ task, run, job, parent, part, calls }: Draft, earlier: readonly Subject[]): string {
+  const place = parent === undefined ? task.id : `${parent.identity}/${part ?? job.name}`;
+  const previous = earlier.findLast(({ identity }) => identity.slice(0, identity.lastIndexOf('#')) === place);
   // A plain parent keeps no record of a child that has been deleted since its last run.
   const isForgotten =
     parent?.kind === 'plain' &&
     parent !== previous?.parent &&
     previous?.run.removed !== undefined &&
     previous.run.removed.position < run.start.position;
-  const startsAgain = run.isRetry ? isFresh : parent === undefined || isForgotten;
+  const startsAgain = run.isRetry ? isFreshRetry({ run, calls }) : parent === undefined || isForgotten;
   // `checkChildUndos` decides whether the earlier child was undone.
   const followsUndo = job.hasUndo && task !== previous?.task;
   return previous === undefined || startsAgain || followsUndo ? `${place}#${run.start.zxid}` : previous.identity;

@@ -253,15 +253,18 @@ function* listWorkerBlockers({ subject, others, window }: Competition, evidence:
     if (cpu + gpu > 0 && others.some(isReserving)) return 'resources';
     if ((cpu > 0 && lacks('cpu', OFFER.resources.cpu)) || (gpu > 0 && lacks('gpu', OFFER.devices.gpu.length)))
       return 'resources';
-    // Code that ignores its abort signal keeps its slot after its attempt has ended.
-    const abandoned = evidence.subjects
-      .flatMap(({ passes }) => passes.filter(({ process }) => process === name))
-      .filter(({ executions }) =>
-        executions.some((one) => one.abort && overlap({ from: findEndMs(one), to: timeOf(one.end) }, window)),
-      );
-    return own.length + abandoned.length >= evidence.slots ? 'slots' : undefined;
+    return own.length + countAbandoned(name, window, evidence) >= evidence.slots ? 'slots' : undefined;
   });
   if (!blockers.includes(undefined)) yield* blockers as Blocker[];
+}
+
+/** Code that ignores its abort signal keeps its slot after its attempt has ended. */
+export function countAbandoned(worker: string, window: Period, { subjects }: Evidence): number {
+  return subjects
+    .flatMap(({ passes }) => passes.filter(({ process }) => process === worker))
+    .filter(({ executions }) =>
+      executions.some((one) => one.abort && overlap({ from: findEndMs(one), to: timeOf(one.end) }, window)),
+    ).length;
 }
 
 interface Payment extends Bucket {

@@ -4,7 +4,7 @@ import { parseChildEntryName } from '@reeve/tasks/journal';
 import { toSignalTimeoutMs } from '../../swarm/interpreter.ts';
 import type { ContextCall, Execution } from '../../swarm/observations.ts';
 import { ANSWER } from '../../swarm/signal-sender.ts';
-import { findHeldUntilMs } from './blockers.ts';
+import { countAbandoned, findHeldUntilMs } from './blockers.ts';
 import { isDeadlocked } from './deadlocks.ts';
 import {
   type Caller,
@@ -55,15 +55,18 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
     const openMs = Math.min(held.to, ...deferred, ...fatal.map(findEndMs));
     const activeMs = Math.min(openMs, timeOf(pass.abort), cancelled.from);
     for (const call of pass.calls.filter(({ kind }) => kind !== 'decision')) {
-      // The retry of a step may follow a suspension, which is held back while the abandoned try keeps the task's limits.
-      const tries = pass.executions.filter(({ name, abort }) => name === call.name && abort !== undefined);
+      // An outcome or a step's retry may follow a suspension, which is held back while an abandoned try keeps the task's limits.
+      const tries = pass.executions.filter(
+        ({ name, abort }) => abort !== undefined && (name === call.name || call.end === undefined),
+      );
       const heldMs = tries.map((one) => findHeldUntilMs(one, subject, evidence));
       // Outcomes keep their order, so those behind a failure wait for its undo too.
       const undone = pass.calls.filter(
         (other) => positionOf(other.end) <= positionOf(call.end) && isBeingUndone(other, caller),
       );
       const dueMs = Math.max(...[call, ...undone].map((one) => findSettleMs(one, caller)), ...heldMs) + pauseMs;
-      if (evidence.calm.isLate(dueMs, Math.min(timeOf(call.end), call.isCleanUp ? openMs : activeMs)))
+      const pending = { from: dueMs, to: Math.min(timeOf(call.end), call.isCleanUp ? openMs : activeMs) };
+      if (evidence.calm.findWindow(pending, SLACK_MS, (window) => isWaitingToResume(window, caller)) !== undefined)
         yield ['call-late', `${call.kind} ${call.name} was still waiting long after ${formatMs(dueMs)}`];
       if (call.end !== undefined && timeOf(call.end) <= held.to) yield* checkSettled(call, caller);
     }
@@ -89,13 +92,25 @@ export function* checkContextCalls(subject: Subject, evidence: Evidence): Genera
 }
 
 /** A pass that has lent its slot during a wait starts its next step only when it has one again. */
-function isWaitingForSlot(window: Period, { subject, evidence, pass }: Caller): boolean {
-  const isBeside = (other: Subject) =>
-    other !== subject && other.assignments.some((one) => one.worker === pass.process && overlap(one, window));
+function isWaitingForSlot(window: Period, caller: Caller): boolean {
+  const { pass } = caller;
   const isDue = ({ kind, name, start }: ContextCall) =>
     kind === 'step' &&
     overlap({ from: start.atMs, to: pass.executions.find((one) => one.name === name)?.start.atMs ?? 0 }, window);
-  return pass.calls.some(isDue) && evidence.subjects.filter(isBeside).length >= evidence.slots;
+  return pass.calls.some(isDue) && isWorkerFull(window, caller);
+}
+
+/** Nor does it receive the result of a child before that, or the outcomes that follow it. */
+function isWaitingToResume(window: Period, caller: Caller): boolean {
+  const isOpen = ({ kind, start, end }: ContextCall) =>
+    kind === 'result' && overlap({ from: start.atMs, to: timeOf(end) }, window);
+  return caller.pass.calls.some(isOpen) && isWorkerFull(window, caller);
+}
+
+function isWorkerFull(window: Period, { subject, evidence, pass }: Caller): boolean {
+  const isBeside = (other: Subject) =>
+    other !== subject && other.assignments.some((one) => one.worker === pass.process && overlap(one, window));
+  return evidence.subjects.filter(isBeside).length + countAbandoned(pass.process, window, evidence) >= evidence.slots;
 }
 
 function hasFailedForGood(execution: Execution, subject: Subject): boolean {

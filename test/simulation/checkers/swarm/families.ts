@@ -49,10 +49,13 @@ export function* checkFamily(subject: Subject, evidence: Evidence): Generator<Fi
     yield ['child-revived', `was retried with its parent after it had ended as ${error?.code ?? outcome}`];
 }
 
-/** Whether the operator has asked for caught failures, or the parent's error has named the child's. */
+/** Whether the operator has asked for caught failures, or a wait of the parent for the child has failed. */
 function mayReopenDetached(child: Subject, parent: Subject, evidence: Evidence): boolean {
-  const { error } = findPreviousRun(parent, evidence)?.passes.at(-1) ?? {};
-  return parent.kind === 'plain' || findRetry(parent)?.repeatsCaught === true || error?.cause === child.task.id;
+  const { calls = [] } = findPreviousRun(parent, evidence)?.passes.at(-1) ?? {};
+  const hasFailedWait = calls.some(
+    ({ taskIds, error }) => error?.cause !== undefined && taskIds?.includes(child.task.id),
+  );
+  return parent.kind === 'plain' || findRetry(parent)?.repeatsCaught === true || hasFailedWait;
 }
 
 /** A retry resumes the children whose failure has ended the last run, or that its end has stopped. One behind an undone step waits for its submit. */

@@ -12,7 +12,7 @@ import {
   listUndos,
   type Subject,
 } from './subject.ts';
-import { CLOCK_ERROR_MS, NEVER, SLACK_MS, timeOf } from './timing.ts';
+import { CLOCK_ERROR_MS, NEVER, positionOf, SLACK_MS, timeOf } from './timing.ts';
 
 /** A repeatable task ends as `lost` with this many lost workers. */
 const WORKERS_LOST = 6;
@@ -93,6 +93,15 @@ function hasSkippedWork(subject: Subject, evidence: Evidence): boolean {
     );
 }
 
+/** After its final error, a handler waits for its other branches. One of those may still defer the task, or retry an undo. */
+function hasUnfinishedBranch({ executions, end }: Pass): boolean {
+  return executions.some(
+    (one) =>
+      positionOf(one.end) > positionOf(end) &&
+      (one.outcome === 'deferred' || (one.undoes !== undefined && hasFailed(one))),
+  );
+}
+
 function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> {
   const { passes, args, part, kind } = subject;
   for (const [i, pass] of passes.entries()) {
@@ -123,6 +132,7 @@ function* checkPasses(subject: Subject, evidence: Evidence): Generator<Finding> 
       previous?.error?.code === 'step_failed' &&
       pass.start.atMs < findCancellation(subject, evidence).from - CLOCK_ERROR_MS &&
       !previous.abort &&
+      !hasUnfinishedBranch(previous) &&
       evidence.calm.covers(subject)
     )
       yield ['retry-policy', 'ran again after a step had failed for good'];

@@ -32,7 +32,7 @@ import {
 } from './settings.ts';
 import type { Setup } from './setup.ts';
 import { GeneratedHandlers } from './swarm/handlers.ts';
-import { BULK, BULK_SETTINGS, createBulkHandler } from './workloads/bundles.ts';
+import { BULK, BULK_BREAKER_SETTINGS, BULK_SETTINGS, createBulkHandler } from './workloads/bundles.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
 import { createCallerHandler } from './workloads/limited-steps.ts';
@@ -135,7 +135,8 @@ export class Cluster {
         [OWN_LIMIT.setting]: OWN_LIMIT.limit,
         ...RATE_SETTINGS,
         ...(this.#setup.relays > 0 && OUTBOX_SETTINGS),
-        ...(this.#setup.bundles === 1 && BULK_SETTINGS),
+        ...(this.#setup.bundles > 0 && BULK_SETTINGS),
+        ...(this.#setup.bundles === 2 && BULK_BREAKER_SETTINGS),
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
         [`queues/${SHARED.queue}/limit`]: SHARED.limit,
         ...Object.fromEntries(Object.entries(SHARED.weights).map(([tenant, weight]) => [`weights/${tenant}`, weight])),
@@ -270,7 +271,7 @@ export class Cluster {
       const handlers = {
         ...createLoopHandlers(this.#recorder),
         ...(this.#setup.relays > 0 && OUTBOX_HANDLERS),
-        ...(this.#setup.bundles === 1 && { [BULK.handler]: createBulkHandler(this.#recorder, process) }),
+        ...(this.#setup.bundles > 0 && { [BULK.handler]: createBulkHandler(this.#recorder, process) }),
         ...(this.#setup.events === 1 && EVENT_HANDLERS),
         ...createOrderHandlers({ recorder: this.#recorder, isNew: (node.release ?? 1) > 1 }),
         ...createOutageHandlers(this.#recorder),

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '@reeve/base';
 import { ALL_PAIRS } from './checkers/swarm/coverage.ts';
 import { formatPlan, isKeyOf, type Plan, parsePlan } from './plan.ts';
-import { generatePlan, PROFILES, profileOfSeed, storyProfileOfSeed } from './profiles.ts';
+import { generatePlan, PROFILES, type ProfileName, profileOfSeed, storyProfileOfSeed } from './profiles.ts';
 import { type RunResult, runPlan } from './run.ts';
 import { outsideProcess } from './runtime/process.ts';
 import { shrink } from './shrink.ts';
@@ -18,7 +18,7 @@ Run the real masters, workers and SDK in virtual time, inject faults, and check 
   --seed N        First seed (default: 1, or the seed of the plan)
   --runs N        Number of consecutive seeds (default: 100, or 1 with --plan)
   --profile NAME  Use one profile for all seeds: ${Object.keys(PROFILES).join(', ')}
-                  or "stories" for all hand-written profiles in turn
+                  or "stories" for all hand-written profiles in turn; repeatable
   --plan FILE     Run this plan instead of generating one; repeatable
   --revert NAME   Undo a bug fix first; see test/simulation/reverts.ts
   --rule NAME     Report only violations of this rule; repeatable
@@ -34,7 +34,7 @@ const OPTIONS = {
   help: { type: 'boolean' },
   seed: { type: 'string' },
   runs: { type: 'string' },
-  profile: { type: 'string' },
+  profile: { type: 'string', multiple: true },
   plan: { type: 'string', multiple: true },
   revert: { type: 'string' },
   rule: { type: 'string', multiple: true },
@@ -62,13 +62,17 @@ function parseCount(option: string, text: string | undefined, fallback: number):
   throw new SimulationError('usage', `--${option} must be a positive whole number; got "${text.slice(0, 200)}".`);
 }
 
+function parseProfile(name: string): (seed: number) => ProfileName {
+  if (name === 'stories') return storyProfileOfSeed;
+  if (isKeyOf(PROFILES, name)) return () => name;
+  throw new SimulationError(
+    'usage',
+    `Unknown profile "${name.slice(0, 200)}". Use one of: ${Object.keys(PROFILES).join(', ')}.`,
+  );
+}
+
 function* listJobs({ plan: files = [], profile, ...options }: Options): Generator<Job> {
-  if (profile !== undefined && profile !== 'stories' && !isKeyOf(PROFILES, profile)) {
-    throw new SimulationError(
-      'usage',
-      `Unknown profile "${profile.slice(0, 200)}". Use one of: ${Object.keys(PROFILES).join(', ')}.`,
-    );
-  }
+  const selectors = profile?.map(parseProfile) ?? [profileOfSeed];
   const runs = parseCount('runs', options.runs, files.length > 0 ? 1 : 100);
   const layout = options['few-buckets'] ? ' --few-buckets' : '';
   for (const file of files) {
@@ -79,8 +83,8 @@ function* listJobs({ plan: files = [], profile, ...options }: Options): Generato
   }
   const first = parseCount('seed', options.seed, 1);
   for (let seed = first; files.length === 0 && seed < first + runs; seed += 1) {
-    const name = profile === 'stories' ? storyProfileOfSeed(seed) : (profile ?? profileOfSeed(seed));
-    yield { plan: generatePlan(seed, name), args: `--seed ${seed} --profile ${name}${layout}` };
+    for (const name of selectors.map((select) => select(seed)))
+      yield { plan: generatePlan(seed, name), args: `--seed ${seed} --profile ${name}${layout}` };
   }
 }
 

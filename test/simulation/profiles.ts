@@ -55,6 +55,7 @@ const ALL_STORIES = {
   outbox: 0,
   outage: 0,
   bundles: 0,
+  'bulk-outage': 0,
   emit: 0,
   resubscribe: 0,
   tenants: 0.1,
@@ -347,6 +348,13 @@ const BUNDLES_PROFILE: Profile = {
   ],
 };
 
+/** The same under a circuit breaker, while the batch handler's service is down. */
+const BUNDLES_BREAKER_PROFILE: Profile = {
+  ...BUNDLES_PROFILE,
+  setup: { bundles: 2 },
+  streams: [{ everyMs: 1e9, isPrompt: true, weights: { 'bulk-outage': 1 } }, ...BUNDLES_PROFILE.streams],
+};
+
 /** It needs a relay and subscribers, so the default seeds do not take it. */
 const EVENTS_PROFILE: Profile = {
   durationMs: 4_000,
@@ -386,10 +394,13 @@ export const PROFILES = {
   outbox: OUTBOX_PROFILE,
   'far-tasks': FAR_TASKS_PROFILE,
   bundles: BUNDLES_PROFILE,
+  'bundles-breaker': BUNDLES_BREAKER_PROFILE,
   events: EVENTS_PROFILE,
 };
 
 export type ProfileName = keyof typeof PROFILES;
+
+export const STORY_PROFILE_NAMES = Object.keys(STORY_PROFILES) as readonly ProfileName[];
 
 /** A story costs as much CPU time as several generated plans. */
 const SEEDS_PER_STORY = 8;
@@ -405,8 +416,7 @@ export function profileOfSeed(seed: number): ProfileName {
 
 /** Consecutive seeds take turns through the profiles of stories. */
 export function storyProfileOfSeed(seed: number): ProfileName {
-  const names = Object.keys(STORY_PROFILES) as ProfileName[];
-  return names[(seed - 1) % names.length] ?? 'mixed';
+  return STORY_PROFILE_NAMES[(seed - 1) % STORY_PROFILE_NAMES.length] ?? 'mixed';
 }
 
 export function isSwarmProfile(name: ProfileName): name is keyof typeof SWARM_PROFILES {

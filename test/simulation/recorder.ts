@@ -14,10 +14,17 @@ import type { ApprovalRun, Change, History, Moment, Violation } from './history.
 import type { Order } from './orders/order.ts';
 import { Provider } from './orders/provider.ts';
 import { SimulatedTable } from './outbox/simulated-table.ts';
-import { EPOCH_MS } from './runtime/process.ts';
+import { EPOCH_MS, type SimProcess } from './runtime/process.ts';
 import type { Observations } from './swarm/observations.ts';
-import type { BulkCall } from './workloads/bundles.ts';
 import type { Deployments, RepairEffect } from './workloads/deployment-records.ts';
+
+/** One call of the batch handler. */
+export interface BulkCall {
+  readonly process: SimProcess;
+  readonly items: readonly { readonly taskId: string; readonly fence: number }[];
+  readonly start: Moment;
+  end?: Moment;
+}
 
 /** The folders of one run: 1,800 creates that no checker reads. */
 const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;

@@ -148,7 +148,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'rewritten-spec-is-kept': {
     bug: 'a master keeps the old due time of a task that was started while it was disconnected',
-    patches: [{ find: "RECORD_FOLDERS = ['tasks', ", replace: 'RECORD_FOLDERS = [' }],
+    patches: [remove('this.missedWrites(own);')],
     rules: ['progress'],
     plan: 'changes-during-disconnection.plan',
   },
@@ -175,6 +175,17 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     patches: [{ find: 'if (seen.size < size || preparing.size > 0) return;', replace: '' }],
     rules: ['bundle-limit'],
     profile: 'bundles',
+  },
+  'late-task-leaves-bundle': {
+    bug: 'a worker hands back the tasks of a rate-limited bundle that arrive late, and runs the others',
+    patches: [
+      {
+        find: '!this.bundles.lacksOthers(active) && this.#isLate(active, assignment.ctime)) return this.#handBackLate(active);',
+        replace: 'this.#isLate(active, assignment.ctime)) return this.#held.handBackOne(active);',
+      },
+    ],
+    rules: ['bundle-part'],
+    plan: 'late-bundle.plan',
   },
   'outbox-without-receipts': {
     bug: 'a new relay submits the rows that its predecessor had submitted, but not deleted',

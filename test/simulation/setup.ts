@@ -8,7 +8,7 @@ export const DEFAULT_SETUP = {
   clients: 1,
   /** The relays of one outbox. */
   relays: 0,
-  /** 1: the workers have a batch handler. */
+  /** 1: the workers have a batch handler. 2: it has a circuit breaker too. */
   bundles: 0,
   /** 1: the workers subscribe to an event. */
   events: 0,

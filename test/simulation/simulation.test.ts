@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { TEST_SEED } from '@reeve/testkit';
 import { bundle, FEW_BUCKETS } from './bundle.ts';
+import { PROFILES, STORY_PROFILE_NAMES } from './profiles.ts';
 import { REVERTS } from './reverts.ts';
 import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simulate.ts';
 
-/** One for each profile of stories. */
-const SEEDS = 21;
+/** Consecutive seeds take turns through the profiles of stories. */
+const SEEDS = STORY_PROFILE_NAMES.length;
 /** Makes every kind of durable write: it is suspended for a signal, and its child for a timer. */
 const DURABLE_TASK = 'submit durable=1 (step) (all (child durable=1 (sleep ms=3000)) (signal sendMs=2600)) (step)';
 /** More than `DURABLE_TASK` makes. */
@@ -25,7 +26,7 @@ const fastSimulator = join(directory, 'few-buckets.mjs');
 beforeAll(() => Promise.all([bundle(simulator), bundle(fastSimulator, { patches: FEW_BUCKETS })]));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-describe(`the task path with ${SEEDS} seeds`, () => {
+describe('the task path with one seed of each profile of stories', () => {
   let runs: ReportedRun[];
   beforeAll(() => {
     runs = simulate(simulator, ['--profile', 'stories', '--seed', TEST_SEED, '--runs', SEEDS]);
@@ -42,6 +43,14 @@ describe(`the task path with ${SEEDS} seeds`, () => {
     expect(again.map(({ fingerprint }) => fingerprint)).toEqual(fingerprints.slice(-3));
     expect(new Set(fingerprints).size).toBe(SEEDS);
   });
+});
+
+test('one seed of every other profile keeps every guarantee', () => {
+  const others = [...new Set(Object.keys(PROFILES)).difference(new Set(STORY_PROFILE_NAMES))];
+  const profiles = others.flatMap((name) => ['--profile', name]);
+  const runs = simulate(fastSimulator, ['--few-buckets', ...profiles, '--seed', TEST_SEED, '--runs', 1]);
+  expect(describeFailures(runs)).toEqual([]);
+  expect(runs.map(({ args }) => /--profile (\S+)/.exec(args)?.[1])).toEqual(others);
 });
 
 test('tasks in the delay index keep every guarantee while masters fail', () => {
@@ -128,7 +137,8 @@ test('a patch that does not apply fails the build', async () => {
   await expect(bundle(join(directory, 'stale.mjs'), { patches })).rejects.toThrow('matches 0 places');
 });
 
-test('batch handlers keep every guarantee', () => {
-  const runs = simulate(fastSimulator, ['--few-buckets', '--profile', 'bundles', '--seed', TEST_SEED, '--runs', 6]);
+test('batch handlers keep every guarantee, also under a circuit breaker', () => {
+  const profiles = ['--profile', 'bundles', '--profile', 'bundles-breaker'];
+  const runs = simulate(fastSimulator, ['--few-buckets', ...profiles, '--seed', TEST_SEED + 1, '--runs', 3]);
   expect(describeFailures(runs)).toEqual([]);
 });

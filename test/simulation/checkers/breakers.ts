@@ -18,6 +18,15 @@ interface BreakerEvidence {
   readonly hasFaults: boolean;
 }
 
+/** The tasks of a bundle are one probe. */
+interface Probe {
+  readonly path: string;
+  readonly commit: Commit;
+  readonly bundleId: string | undefined;
+  /** The paths of its assignments or its permit that have not ended. */
+  readonly running: Set<string>;
+}
+
 const RECORD = /^\/reeve\/throttles\/breakers\/./;
 const START = /^\/reeve\/(assignments|permits)\/[^/]+\/./;
 
@@ -45,28 +54,37 @@ export function* checkBreaker(outage: Outage, { tasks, commits, hasFaults }: Bre
     yield { rule: 'breaker-poison', taskId: poison, message: `was the probe ${probes} times while others waited` };
 }
 
-/** While a breaker is open and no call has succeeded, attempts and steps start one at a time, with a backoff. */
+/** While a breaker is open and no call has succeeded, attempts, bundles and steps start one at a time, with a backoff. */
 function* checkHold({ calls, backoffMs }: Outage, commits: readonly Commit[]): Generator<Violation> {
   let open: { readonly since: number; readonly untilPosition: number } | undefined;
-  let probe: { readonly path: string; readonly commit: Commit; hasEnded: boolean } | undefined;
+  let probe: Probe | undefined;
   for (const commit of commits) {
     // The end of a session deletes its permits without a change of their own.
-    if (commit.closesSession && probe?.path.startsWith('/reeve/permits')) probe.hasEnded = true;
+    if (commit.closesSession && probe?.path.startsWith('/reeve/permits')) probe.running.clear();
     for (const { op, path, data } of commit.changes) {
       if (RECORD.test(path) && op === 'create') {
         const success = calls.find(({ end, hasSucceeded }) => hasSucceeded && end.position > commit.position);
         open = { since: (data as OpenRecord).since, untilPosition: success?.end.position ?? Infinity };
       }
       if (RECORD.test(path) && op === 'delete') [open, probe] = [undefined, undefined];
-      const { guard, state = 'granted' } = (data ?? {}) as { guard?: Guard; state?: string };
-      if (path === probe?.path && (op === 'delete' || state !== 'granted')) probe.hasEnded = true;
+      const {
+        guard,
+        bundle,
+        state = 'granted',
+      } = (data ?? {}) as { guard?: Guard; bundle?: { id: string }; state?: string };
+      if (op === 'delete' || state !== 'granted') probe?.running.delete(path);
       const isStart = START.test(path) && guard !== undefined && op !== 'delete' && state === 'granted';
       // The primary may have decided on it before the breaker opened.
       if (!isStart || open === undefined || commit.position > open.untilPosition || guard.at <= open.since) continue;
-      if (probe?.hasEnded === false) yield { rule: 'breaker-hold', message: `${path} started beside ${probe.path}` };
+      if (bundle !== undefined && bundle.id === probe?.bundleId) {
+        probe.running.add(path);
+        continue;
+      }
+      if (probe !== undefined && probe.running.size > 0)
+        yield { rule: 'breaker-hold', message: `${path} started beside ${probe.path}` };
       else if (probe?.commit.session === commit.session && commit.atMs - probe.commit.atMs < backoffMs - 1)
         yield { rule: 'breaker-hold', message: `${path} started ${commit.atMs - probe.commit.atMs} ms after a probe` };
-      probe = { path, commit, hasEnded: false };
+      probe = { path, commit, bundleId: bundle?.id, running: new Set([path]) };
     }
   }
 }

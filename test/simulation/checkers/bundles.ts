@@ -1,5 +1,6 @@
 import type { Violation } from '../history.ts';
-import { BULK, type BulkCall, type BulkPayload } from '../workloads/bundles.ts';
+import type { BulkCall } from '../recorder.ts';
+import { BULK, type BulkPayload } from '../workloads/bundles.ts';
 import { findRun } from './attempts.ts';
 import { groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
@@ -24,6 +25,7 @@ export function* checkBundles({ tasks }: Ledger, recorded: readonly BulkCall[]):
     return { ...call, tasks: own, claims };
   });
   for (const call of calls) yield* checkCall(call);
+  yield* checkWhole(calls, tasks);
   const byKey = groupBy(calls, (call) => call.tasks[0]?.spec.keys?.[0] ?? '');
   yield* checkExclusion(byKey.get(`${BULK.family}:all`) ?? []);
   yield* checkRate(byKey.get('paced:all') ?? []);
@@ -36,6 +38,21 @@ function* checkCall({ tasks, claims, start }: Call): Generator<Violation> {
   if (new Set(tasks.map(({ spec }) => `${spec.tags?.tenant} ${spec.keys}`)).size > 1)
     yield { rule: 'bundle-mixed', message: `${subject} mixed tenants or keys` };
   if (claims.includes(undefined)) yield { rule: 'fence', message: `${subject} got a task that was not assigned` };
+}
+
+/** A worker runs a bundle or hands it back as a whole. A task that is left out has ended instead, such as by a cancellation. */
+function* checkWhole(calls: readonly Call[], tasks: Ledger['tasks']): Generator<Violation> {
+  const called = new Set(calls.flatMap(({ claims }) => claims));
+  const started = new Set([...called].map((claim) => claim?.bundleId));
+  for (const task of tasks.values()) {
+    for (const { claims, end } of task.runs) {
+      const left = claims.filter(
+        (claim) => claim.bundleId !== undefined && started.has(claim.bundleId) && !called.has(claim),
+      );
+      if (left.some(({ to }) => to !== end))
+        yield { rule: 'bundle-part', taskId: task.id, message: 'was handed back, although the rest of its bundle ran' };
+    }
+  }
 }
 
 /** A call holds its key until its last task is no longer assigned. A paused worker may run on after that. */

@@ -176,6 +176,7 @@ export class Ledger {
       claim(task, path, {
         workerId,
         fences: batch === undefined ? [commit.zxid] : [commit.zxid, batch.fence],
+        bundleId: (data as { bundle?: { id: string } }).bundle?.id,
         from: commit,
       });
       this.#assigned.add(task);

@@ -36,6 +36,7 @@ export interface Claim {
   readonly workerId: string;
   /** The fences that its attempt may carry: an assignment that replaces a batch continues the batch's attempt. */
   readonly fences: readonly number[];
+  readonly bundleId?: string | undefined;
   readonly from: Commit;
   to?: Commit;
 }

@@ -6,7 +6,7 @@ import type { Payload } from '../history.ts';
 import { outboxStory } from '../outbox/outbox-story.ts';
 import { LIMITS } from '../settings.ts';
 import { approvalsStory } from './approvals.ts';
-import { bundlesStory } from './bundles.ts';
+import { bulkOutageStory, bundlesStory } from './bundles.ts';
 import type { Client } from './client.ts';
 import { checkoutStory, deployStory } from './deployments.ts';
 import { farChangeStory, farDueStory } from './far-tasks.ts';
@@ -272,6 +272,7 @@ export const STORIES = {
 
   outage: outageStory,
   bundles: bundlesStory,
+  'bulk-outage': bulkOutageStory,
   emit: emitStory,
   resubscribe: resubscribeStory,
 } as const;

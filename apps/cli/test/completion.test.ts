@@ -25,6 +25,7 @@ describe('completionReply()', () => {
         'start',
         'signal',
         'retry',
+        'replay',
         'move',
         'repin',
         'delete',

@@ -218,6 +218,8 @@ export class AssignmentWatcher {
       if (batch !== undefined) void this.#read([batch], this.#newBatches, () => this.#readBatch(batch));
       else if (fresh.length + changed.length === 0) break;
     }
+    // What was to be read may have been deleted meanwhile.
+    this.#notifySettled();
   }
 
   #take<T extends string>(from: Set<T>, countMax = BATCH_MAX): readonly T[] {

@@ -5,7 +5,7 @@ import { newTaskId } from '@reeve/tasks';
 import { AssignmentWatcher, type AssignmentWatcherOptions } from '../src/session/assignment-watcher.ts';
 
 test('AssignmentWatcher settles when the only listed assignment is deleted before its read', async () => {
-  const taskId = newTaskId();
+  const taskId = newTaskId(0, new Uint8Array(10));
   const listeners = new Map<string, WatchListener>();
   const watcher = new AssignmentWatcher({
     client: { watch: async (path: string, _: string, listener: WatchListener) => listeners.set(path, listener) },

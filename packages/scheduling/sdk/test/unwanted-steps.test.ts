@@ -76,8 +76,11 @@ describe.each([
   test('returns the task of a write whose reply was lost', async () => {
     const workflow = await createWorkflow();
     const multi = stage.client.multi.bind(stage.client);
-    jest.spyOn(stage.client, 'multi').mockImplementationOnce(async (...request) => {
-      await multi(...request);
+    const spy = jest.spyOn(stage.client, 'multi').mockImplementation(async (parts, options) => {
+      const results = await multi(parts, options);
+      // The family's record is written first.
+      if (!parts.some(({ op, path }) => op === 'create' && path.startsWith(stage.layout.tasks))) return results;
+      spy.mockRestore();
       workflow.halt();
       throw new ClientError({ code: 'connection_loss', outcome: 'unknown' }, 'lost');
     });

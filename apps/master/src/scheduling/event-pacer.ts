@@ -5,7 +5,7 @@ const PACE_MS = 4;
 /** Pacing begins when this many events arrive within `BURST_MS`. */
 const BURST_EVENTS = 32;
 const BURST_MS = 50;
-/** It does not begin for this long after a task has waited for the primary, unless so many tasks have since needed none. */
+/** After a task has waited for the primary, pacing stays off for `URGENT_MS`, or until `GRANTED_TASKS_MIN` tasks have used a grant. */
 const URGENT_MS = 500;
 const GRANTED_TASKS_MIN = 8;
 

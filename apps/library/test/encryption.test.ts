@@ -58,6 +58,10 @@ test('tasks whose key is missing wait in order, and use neither a retry nor an a
   await waitsFor(first, 'encryption_key_missing');
   const reason = expect.objectContaining({ code: 'encryption_key_missing', tasks: 1 });
   await eventuallyPasses(async () => expect((await reeve.status()).reasons).toContainEqual(reason));
+  const since = (await first.describe()).retry;
+  const isLater = (retry?: typeof since) => retry?.notBefore !== since?.notBefore && retry;
+  const next = await eventually(async () => isLater((await first.describe()).retry), { what: 'another try' });
+  expect(next).toMatchObject({ attempts: 0, awaitsKeySince: since?.awaitsKeySince });
   available.set('old', keys.old);
   expect(await first.finished()).toMatchObject({ outcome: 'succeeded', attempts: 1 });
   await second.result();

@@ -2,7 +2,7 @@ import { type Clock, chunk, type Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { ClusterState, Decision, GivenBatch, PendingTask, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
-import type { Layout, Refusal, TaskId } from '@reeve/tasks';
+import { isFirstAttempt, type Layout, type Refusal, type TaskId } from '@reeve/tasks';
 import type { RateController } from '../controllers/rate-controller.ts';
 import type { PrimaryCount } from '../election/master-count.ts';
 import type { RestoreGuard } from '../restore/restore-guard.ts';
@@ -207,8 +207,10 @@ export class Assigner {
   /** The events of an attempt's writes precede that of its end, so the view is complete. */
   #describeLeftovers(decision: Decision): Decision {
     const view = this.#options.cluster.task(decision.taskId);
-    if (view?.retried !== true || view.hasCheckpoint || view.hasJournal || view.hasStreams) return decision;
-    return { ...decision, assignment: { left: 'nothing', ...decision.assignment } };
+    if (view?.retried !== true) return decision;
+    const left = view.hasCheckpoint || view.hasJournal || view.hasStreams ? 'more' : 'nothing';
+    if (left === 'more' && !isFirstAttempt(decision.assignment)) return decision;
+    return { ...decision, assignment: { left, ...decision.assignment } };
   }
 
   async #assignBatches(groups: readonly Group[]): Promise<void> {

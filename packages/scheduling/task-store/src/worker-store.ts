@@ -14,7 +14,7 @@ import {
   encodeProgress,
   encodeWorker,
   findValue,
-  isFirstAttempt,
+  hasRetryRecord,
   Layout,
   type PastAttempt,
   type ProgressRecord,
@@ -289,7 +289,7 @@ export class WorkerStore {
     if (results === undefined) return undefined;
     const { assignment, spec } = results;
     const isFirst =
-      assignment.kind === 'found' && isFirstAttempt(assignment.value) && assignment.value.batch === undefined;
+      assignment.kind === 'found' && !hasRetryRecord(assignment.value) && assignment.value.batch === undefined;
     return isFirst && !isRerun(spec) ? { taskId, assignment, spec } : undefined;
   }
 
@@ -327,12 +327,12 @@ export class WorkerStore {
     return tasks.map((task) => resumed.get(task) ?? task);
   }
 
-  /** Adds what earlier attempts have left. First attempts, which are nearly all, have none and cost no read. */
+  /** Adds what earlier attempts have left. Tasks without a retry record, which are nearly all, cost no read. */
   async #withEarlierAttempts(
     tasks: readonly AssignedTask[],
     options?: RequestOptions,
   ): Promise<readonly AssignedTask[]> {
-    const later = tasks.filter(({ assignment }) => assignment.kind === 'found' && !isFirstAttempt(assignment.value));
+    const later = tasks.filter(({ assignment }) => assignment.kind === 'found' && hasRetryRecord(assignment.value));
     if (later.length === 0) return tasks;
     const layout = this.#layout;
     const paths = later.map(({ taskId, assignment }) => {

@@ -108,8 +108,11 @@ export interface Assignment {
   readonly isQueueLimited?: true;
   /** Set if the task's submit has created it under a slot grant. A worker without a free slot hands it back at once. */
   readonly isGranted?: true;
-  /** Set if earlier attempts have left no checkpoint, journal or streams, so the worker need not look for them. */
-  readonly left?: 'nothing';
+  /**
+   * What the task has besides a retry record. With `nothing`, the worker need not look for a checkpoint, journal or streams.
+   * `more` is the default of a later attempt. A first attempt has a retry record only if this is set.
+   */
+  readonly left?: 'nothing' | 'more';
   /** The batch that first assigned the task. The same attempt continues. */
   readonly batch?: string;
   readonly bundle?: Bundle;

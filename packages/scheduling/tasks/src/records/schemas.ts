@@ -325,7 +325,7 @@ const assignment = z.object({
   guard: guard.exactOptional(),
   isQueueLimited: z.literal(true).exactOptional(),
   isGranted: z.literal(true).exactOptional(),
-  left: z.literal('nothing').exactOptional(),
+  left: z.enum(['nothing', 'more']).exactOptional(),
   batch: z.string().exactOptional(),
   bundle: bundle.exactOptional(),
 });

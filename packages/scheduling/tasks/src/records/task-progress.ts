@@ -82,6 +82,11 @@ export function isFirstAttempt({ attempt }: Assignment): boolean {
   return attempt === 1;
 }
 
+/** Whether the task has a retry record. A worker that hands a task back may write one without counting an attempt. */
+export function hasRetryRecord(assignment: Assignment): boolean {
+  return !isFirstAttempt(assignment) || assignment.left !== undefined;
+}
+
 /** Counts the earlier attempts that used up a retry. */
 export function countFailures({ attempt, workersLost }: Assignment): number {
   return Math.max(0, attempt - workersLost - 1);

@@ -123,7 +123,7 @@ describe('a batch handler in a cluster', () => {
     expect((await once.result()) satisfies string).toBe('c1');
   });
 
-  test('never writes an error that quotes a sensitive payload to a task without its paths', async () => {
+  test('never writes an error that quotes a sensitive payload to a task without its paths, or to a message', async () => {
     const run = (cards: readonly unknown[]) => Promise.reject(new Error(JSON.stringify(cards)));
     const reeve = await serve({ handlers: { quote: batchHandler({ size: 2, wait: '1h', run }) } });
     const secret = { handler: 'quote', payload: { card: 'secret' }, sensitive: ['card'] };
@@ -131,6 +131,11 @@ describe('a batch handler in a cluster', () => {
     const tasks = await reeve.submitAll([secret, plain, secret, plain]);
     const statuses = await Promise.all(tasks.map((task) => task.finished()));
     expect(statuses.map((status) => JSON.stringify(status).includes('secret'))).toEqual([true, false, true, false]);
+    // A webhook and a parent get only the message.
+    expect(statuses[0]?.error).toMatchObject({
+      message: expect.not.stringContaining('secret'),
+      cause: { message: expect.stringContaining('secret') },
+    });
   });
 
   test.each([3, 20])('shows a call of %i tasks as one busy slot', async (size) => {

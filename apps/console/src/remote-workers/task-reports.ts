@@ -238,5 +238,5 @@ export class TaskReports {
 }
 
 function toRefusal({ at }: DeliveredTask, error: Extract<AttemptResult, { kind: 'failed' }>['error']): AttemptResult {
-  return { kind: 'failed', error, retry: 'never', startedAt: at };
+  return { kind: 'failed', error, retry: 'never', startedAt: at, isItemError: true };
 }

@@ -19,6 +19,7 @@ import {
   type BreakerTarget,
   countSlots,
   findFailingHandlers,
+  findValue,
   type Layout,
   type PathKind,
   type RecordResult,
@@ -301,9 +302,17 @@ export class Scheduler {
       this.#run(async () => {
         const found = await this.#store.readTasks(tasks);
         for (const [at, task] of tasks.entries()) this.#state.reads.learnQueue(task, found[at] as TaskRecords);
+        await this.#loadBundles(tasks);
         this.#uncountedReads -= 1;
       });
     }
+  }
+
+  async #loadBundles(inherited: readonly PendingTask[]): Promise<void> {
+    const keys = this.#state.reads.listMaybeBundled(inherited);
+    if (keys.length === 0) return;
+    const assignments = await this.#store.readAssignments(keys);
+    for (const [at, key] of keys.entries()) this.#state.reads.learnBundle(key, findValue(assignments[at]));
   }
 
   /** Reads the specs of tasks that their submits have assigned. */

@@ -138,6 +138,18 @@ describe('the tasks of a batch handler', () => {
       stage.retry(idOf(START + n), 'a', { attempts: 1, workersLost: 1, notBefore: START, half: { id, size } });
     expect(stage.add(2).start()).toEqual([[0, 1], [2]]);
   });
+
+  test.each([
+    ['together after one lost worker', 1, 'worker_lost', [[0, 1, 2]]],
+    ['alone after two lost workers', 2, 'worker_lost', [[0], [1], [2]]],
+    ['alone after a crash of their process', 1, 'handler_exited', [[0], [1], [2]]],
+  ])('run again %s', (_, attempts, code, calls) => {
+    const stage = new Stage().join('a', { slots: 5 }).add(3);
+    stage.start();
+    const record = { attempts, workersLost: attempts, notBefore: START, lastError: { code, message: '' } };
+    for (const n of [0, 1, 2]) stage.retry(idOf(START + n), 'a', record);
+    expect(stage.start()).toEqual(calls);
+  });
 });
 
 describe('a bundle', () => {
@@ -160,6 +172,19 @@ describe('a bundle', () => {
       [0, 1, 2],
       [3, 4, 5],
     ]);
+    expect(stage.end(0, 2, 3).start()).toEqual([]);
+    expect(stage.end(1).start()).toEqual([[6, 7, 8]]);
+  });
+
+  test.each(['slot', "place in its queue's limit"])('takes one %s of a new primary too', (name) => {
+    const stage = cases[name]?.(new Stage()) as Stage;
+    stage.start();
+    stage.takeOver(START);
+    const { reads } = cases[name]?.(stage).state ?? stage.state;
+    const inherited = reads.takeUncounted(100);
+    for (const task of inherited) reads.learnQueue(task, stage.recordsOf(task));
+    for (const key of reads.listMaybeBundled(inherited))
+      reads.learnBundle(key, stage.decisions.find(({ taskId }) => taskId === key.taskId)?.assignment);
     expect(stage.end(0, 2, 3).start()).toEqual([]);
     expect(stage.end(1).start()).toEqual([[6, 7, 8]]);
   });

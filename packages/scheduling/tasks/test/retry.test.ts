@@ -97,6 +97,27 @@ describe('an attempt whose worker is stopped', () => {
   });
 });
 
+describe('the failure of a call with several tasks', () => {
+  const alone = attemptOf(3);
+  const bundled = { ...alone, assignment: { ...alone.assignment, bundle: { id: 'x', size: 2 } } };
+
+  test('has its text in the cause and stack of a final error, unless the error is that of the task', () => {
+    const message = expect.stringContaining('The call of its batch failed');
+    expect(completeAttempt(bundled, failed, moment)).toMatchObject({
+      status: { error: { code: 'handler_failed', message, stack: 'no', cause: { message: 'no' } } },
+    });
+    expect(completeAttempt(bundled, { ...failed, isItemError: true }, moment)).toMatchObject({ status: { error } });
+  });
+
+  test('uses no retry if its process has crashed', () => {
+    const crashed = { ...failed, error: { code: 'handler_exited', message: 'killed' } };
+    expect(completeAttempt(bundled, crashed, moment)).toMatchObject({
+      record: { attempts: 3, workersLost: 1, workersStopped: 1, lastError: crashed.error },
+    });
+    expect(completeAttempt(alone, crashed, moment)).toMatchObject({ status: { error: crashed.error } });
+  });
+});
+
 describe('completeStoppedAttempt()', () => {
   test('requeues a repeatable task without using a retry or counting a crash', () => {
     expect(completeStoppedAttempt(attemptOf(1), 1_000)).toMatchObject({

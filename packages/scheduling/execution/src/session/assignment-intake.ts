@@ -278,7 +278,7 @@ export class AssignmentIntake {
   }
 
   #failUnstarted(active: ActiveAssignment, error: TaskError): void {
-    this.#held.finish(active, toFailure(error, 'never'));
+    this.#held.finish(active, { ...toFailure(error, 'never'), isItemError: true });
   }
 
   #rejectUnreadable(taskId: TaskId, reason: string): void {

@@ -24,8 +24,8 @@ export function logCompletion(logger: Logger, { attempt, result, completion }: E
     const keys = { key: result.holdKey?.slice(0, 200), keys: attempt.keys ?? [] };
     logger.warn({ event: 'hold_ignored', ...facts, ...keys }, 'the task does not have the key to hold; holding no key');
   }
-  const { code, message } = (completion.kind === 'final' && completion.status.error) || result.error;
-  const reason = hideTextTokens(message);
+  const { code } = (completion.kind === 'final' && completion.status.error) || result.error;
+  const reason = hideTextTokens(result.error.message);
   if (result.retry === 'later' && completion.kind === 'retry') {
     const deferral = { reason, retryAt: completion.record.notBefore, held: completion.holds?.map(({ key }) => key) };
     return logger.info({ event: 'task_deferred', ...facts, ...deferral }, 'task deferred by its handler');

@@ -50,7 +50,7 @@ export function findBatchError({ spec }: AssignedTask, { handlers }: WorkerPool)
   if (spec.kind !== 'found' || spec.value.work.kind !== 'handler') return undefined;
   const by = handlers?.findBatch(spec.value.work)?.by;
   if (by === undefined || findBatchKey(spec.value, by) !== undefined) return undefined;
-  const message = `The batch handler "${spec.value.work.handler}" groups its tasks by the tag "${by}", which this task lacks. Submit it with that tag. To add "by" to a handler, first tag its new tasks and let the others finish.`;
+  const message = `The batch handler "${spec.value.work.handler}" groups its tasks by the tag "${by}", which this task lacks. Submit it again with that tag and "retryOf", or use "Edit and rerun" in the console. To add "by" to a handler, first tag its new tasks and let the others finish.`;
   return { code: 'batch_key_missing', message };
 }
 

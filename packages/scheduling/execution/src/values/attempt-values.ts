@@ -72,7 +72,7 @@ export class AttemptValues {
       if (!isFinalBlobError(error)) throw error;
       // The status may just fit, and otherwise its encoder names the way out.
       const mayFit = error.code === 'blob_store_absent' && measureJson(result.result) <= RECORD_BYTES_MAX;
-      return mayFit ? result : { ...result, ...failed('result_invalid', error.message, 'never') };
+      return mayFit ? result : { ...result, ...failed('result_invalid', error.message, 'never'), isItemError: true };
     }
   }
 

@@ -3,6 +3,7 @@ import {
   addOrderedKeys,
   type Bundle,
   type DeadlineTimes,
+  findHalf,
   findKeepableKeys,
   findNextCost,
   hasDeadline,
@@ -496,7 +497,7 @@ export class PendingTask {
       keptKeys,
       isCleaningUp,
       cost,
-      half: record?.half,
+      half: record && findHalf(record),
     };
     if (record === undefined) return;
     details.time = this.time;

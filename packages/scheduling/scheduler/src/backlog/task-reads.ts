@@ -1,10 +1,12 @@
 import {
+  type Assignment,
   type BatchPolicy,
   type DeclaredOptions,
   findValue,
   isSamePolicy,
   type RecordResult,
   type RetryRecord,
+  type TaskId,
   type TaskSpec,
   toBundling,
   toTaskProgress,
@@ -17,6 +19,7 @@ import type { Deadlines } from '../deadlines.ts';
 import { toIndexEntry } from '../delay-index/delay-index.ts';
 import type { Gates } from '../gates/gates.ts';
 import type { Plan } from '../placement/placement.ts';
+import { RunningBundle } from '../placement/running-bundle.ts';
 import type { WorkerLoads } from '../placement/worker-loads.ts';
 import type { PlanClock } from '../plan-clock.ts';
 import type { PreloadedRecords, PreloadedTask } from '../standby/preloaded-records.ts';
@@ -46,6 +49,11 @@ export interface IncompleteTask {
   readonly declared: DeclaredOptions;
   /** That of the declarations. */
   readonly version: number;
+}
+
+interface AssignedTo {
+  readonly taskId: TaskId;
+  readonly workerId: string;
 }
 
 const NONE: readonly never[] = [];
@@ -93,6 +101,8 @@ export class TaskReads {
   readonly #incomplete: IncompleteTask[] = [];
   /** Tasks assigned by an earlier primary, whose queues are unread. */
   readonly #inherited: PendingTask[] = [];
+  /** Their bundles, by id. */
+  readonly #inheritedBundles = new Map<string, RunningBundle>();
 
   constructor(options: TaskReadsOptions) {
     this.#cluster = options.cluster;
@@ -281,6 +291,31 @@ export class TaskReads {
     this.#steps.taskChanged(view);
     // The resources of its worker may be known now.
     this.#workerLoads.get(view.workerId)?.markChanged();
+  }
+
+  /** Lists those tasks from `takeUncounted` that may be in a bundle, once their specs are read. Call `learnBundle` for each. */
+  listMaybeBundled(tasks: readonly PendingTask[]): readonly AssignedTo[] {
+    return tasks.flatMap(({ taskId, requirements }) => {
+      const load = this.#workerLoads.get(this.#cluster.task(taskId)?.workerId);
+      const policy = load?.record.declared?.[requirements?.handler ?? '']?.batch;
+      return load === undefined || policy === undefined ? [] : [{ taskId, workerId: load.worker.workerId }];
+    });
+  }
+
+  /** Counts an inherited task together with the others of its call. @param assignment undefined if a batch has assigned it */
+  learnBundle({ taskId, workerId }: AssignedTo, assignment: Assignment | undefined): void {
+    const [view, load] = [this.#cluster.task(taskId), this.#workerLoads.get(workerId)];
+    const { bundle } = assignment ?? this.#cluster.batches.of([taskId])[0] ?? {};
+    if (bundle === undefined || load === undefined || view?.phase !== 'assigned' || view.workerId !== workerId) return;
+    const task = ensurePending(view);
+    if (task.bundle !== undefined) return;
+    const known = this.#inheritedBundles.get(bundle.id);
+    const isRunning = known !== undefined && this.#cluster.task(known.carrier)?.pending?.bundle === known;
+    if (isRunning) known.add(taskId);
+    task.bundle = isRunning ? known : new RunningBundle(taskId, load);
+    this.#inheritedBundles.set(bundle.id, task.bundle);
+    this.#backlog.updateUsage(view);
+    load.markChanged();
   }
 
   /** Takes the hashes of the debounce keys whose records must be read to learn which uncounted tasks can hold them. */

@@ -3,8 +3,8 @@ import type { WorkerLoad } from './worker-load.ts';
 
 /**
  * The reserved or assigned tasks of one bundle. Only its carrier counts towards slots, limits, resources and shares. The
- * others are passengers, one of which takes over if the carrier leaves first. Nothing of this is stored, so a new primary
- * counts every task of an inherited bundle, which can only delay other tasks.
+ * others are passengers, one of which takes over if the carrier leaves first. A new primary counts every task
+ * until it has read their assignments.
  */
 export class RunningBundle {
   carrier: TaskId;

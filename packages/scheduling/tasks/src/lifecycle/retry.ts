@@ -4,6 +4,7 @@ import type { RestartRequest } from '../families/family-request.ts';
 import { addFailure, isCountedFailure, isSpare, type Spares, toMarkPaths } from '../limits/breaker-guard.ts';
 import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
+import { isCrash } from '../placement/bundles.ts';
 import { decodeCanceller } from '../records/canceller.ts';
 import type {
   Assignment,
@@ -129,7 +130,7 @@ export type AttemptResult = (
       readonly wake?: WakeConditions | undefined;
       /** With `later`: the half of its bundle with which the task runs again. */
       readonly half?: Bundle | undefined;
-      /** Its batch handler has answered, and failed only this task. */
+      /** The failure is that of this task, and not of the whole call of its batch handler. */
       readonly isItemError?: true | undefined;
     }
 ) & {
@@ -306,7 +307,10 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const { error, retry, holdKey } = result;
   const { guard, repeat } = assignment;
   const isCounted = guard !== undefined && isCountedFailure(result);
-  const isSpared = isCounted && repeat === 'repeatable' && isSpare(guard, ended.spares);
+  const isShared = assignment.bundle !== undefined && !result.isItemError;
+  // Any task of the call may have crashed it. Each runs alone next, which shows whether it was the cause.
+  const hasCrashed = isShared && retry === 'policy' && isCrash(error);
+  const isSpared = repeat === 'repeatable' && (hasCrashed || (isCounted && isSpare(guard, ended.spares)));
   const isDeferral = requested.retry === 'later' || isSpared;
   const backoff = toBackoff(policy);
   const delayMs =
@@ -324,12 +328,25 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
         })
       : shouldRetry(ended, result, policy)
         ? buildRequeue(ended, 'failure', fields)
-        : buildFinal(ended, 'failed', { error, now });
+        : buildFinal(ended, 'failed', { error: isShared ? toSharedError(error) : error, now });
   if (holdKey === undefined) return completion;
   // The hold also applies if this task fails for good: the service that it called is still overloaded.
   const until = Math.ceil(Math.min(notBefore, from + DEFERRAL_MS_MAX));
   const held = findNamedKeys(holdKey, [...new Set([...keys, ...stepKeys])]);
   return { ...completion, holds: held.map((key) => ({ key, until })) };
+}
+
+/**
+ * The error of a call with several tasks may quote any of their payloads. A final message leaves the task's queue, in its
+ * webhook and in the errors of its parents, so the text moves to the fields that need the right to read those payloads.
+ */
+function toSharedError({ message, cause, errors, errorsOmitted, ...error }: TaskError): TaskError {
+  return {
+    ...error,
+    message: `The call of its batch failed with ${error.code}. See the error's cause or stack, which may quote other tasks.`,
+    stack: error.stack ?? message,
+    cause: { message, ...(cause && { cause }), ...(errors && { errors }), ...(errorsOmitted && { errorsOmitted }) },
+  };
 }
 
 /** Turns a deferral into a final failure if the task may not be deferred. Returns any other result unchanged. */

@@ -2,7 +2,8 @@
 import { isSerialKey } from '../limits/limit-key.ts';
 import { findPayloadBlob } from '../records/blobs.ts';
 import type { BatchPolicy } from '../records/declared-fields.ts';
-import { type Bundle, type TaskSpec, VALUE_BYTES_MAX } from '../records/task.ts';
+import { type Bundle, type RetryRecord, type TaskError, type TaskSpec, VALUE_BYTES_MAX } from '../records/task.ts';
+import { toTaskProgress } from '../records/task-progress.ts';
 
 /** What the tasks of a bundle have in common, besides their other requirements. */
 export interface Bundling {
@@ -12,7 +13,7 @@ export interface Bundling {
   readonly group: string;
   /** The most tasks in a bundle. */
   readonly size: number;
-  /** Their half of a bundle that was split. */
+  /** Their part of a bundle that was split. */
   readonly half?: Bundle | undefined;
 }
 
@@ -64,6 +65,21 @@ export function toBundling(spec: TaskSpec, policy: BatchPolicy, bytes = 0): Bund
     group: JSON.stringify([key, keys?.toSorted(), fairnessKey, toProtection(spec), timeoutMs, hasNoTimeout]),
     size: Math.max(1, Math.min(policy.size, Math.floor(VALUE_BYTES_MAX / roundedBytes))),
   };
+}
+
+const ALONE: Bundle = { id: 'alone', size: 1 };
+
+/** Whether the process of a handler has ended during an attempt. */
+export function isCrash(error: TaskError | undefined): boolean {
+  return error?.code === 'handler_exited';
+}
+
+/**
+ * Returns the tasks with which a task runs next, or undefined if it may join any. One that may crash its calls runs alone:
+ * halving would take a crash for each step. A single lost worker is no sign of that, because hosts fail by themselves.
+ */
+export function findHalf(record: RetryRecord): Bundle | undefined {
+  return isCrash(record.lastError) || toTaskProgress(record).crashes > 1 ? ALONE : record.half;
 }
 
 export function isSamePolicy(a: BatchPolicy | undefined, b: BatchPolicy | undefined): boolean {

@@ -5,6 +5,7 @@ import { Undo } from './components/buttons/undo.tsx';
 import { ChangeDialog } from './components/dialogs/change-dialog.tsx';
 import { Account } from './components/layout/account.tsx';
 import { listenToKeys, openHelp, ShortcutHelp } from './components/layout/keyboard.tsx';
+import { ReadErrors } from './components/layout/pending.tsx';
 import { Search } from './components/layout/search.tsx';
 import { NoAccess, SignIn } from './components/layout/sign-in.tsx';
 import { Theme } from './components/layout/theme.tsx';
@@ -12,7 +13,7 @@ import { escapeDirectionControls } from './components/text/direction-controls.ts
 import { Icon } from './components/text/icon.tsx';
 import { Time } from './components/text/text.tsx';
 import { address, followLinks } from './data/address.ts';
-import { liveState, overview, startLive, togglePause } from './data/live.ts';
+import { findOutage, liveState, overview, startLive, togglePause } from './data/live.ts';
 import { authState, may, mayOpen, startSession } from './data/session.ts';
 import { useStore } from './data/store.ts';
 import { formatHeadline } from './pages/overview.tsx';
@@ -60,6 +61,7 @@ function App() {
       </header>
       <OfflineBanner />
       <main id="page" tabIndex={-1}>
+        <ReadErrors />
         {/* Other rights give other data, so the page starts again. */}
         <Page key={JSON.stringify(session.rights)} path={path} />
       </main>
@@ -113,15 +115,12 @@ function LiveStatus() {
 /** Marks the page as stale while the console or the coordinator is unreachable. */
 function OfflineBanner() {
   const [how, now] = [useStore(liveState), useStore(overview)];
-  const away =
-    how.is === 'away'
-      ? { since: how.since, service: 'The console' }
-      : now?.away && { ...now.away, service: 'The coordinator' };
+  const away = findOutage();
   document.documentElement.classList.toggle('stale', Boolean(away));
   if (!away) return <div role="status" />;
   return (
     <div role="status" class="offline-banner">
-      {away.service} is unreachable. Showing data from <Time at={now?.away?.since ?? away.since} />. Reconnecting…{' '}
+      {away.service} is unreachable. Showing data from <Time at={away.since} />. Reconnecting…{' '}
       {how.is !== 'away' && now?.problems.find(({ code }) => code === 'no_coordinator')?.advice}
     </div>
   );

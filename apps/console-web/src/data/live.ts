@@ -35,6 +35,13 @@ let failures = 0;
 /** Changes with each disconnection, so that a late response is ignored. */
 let generation = 0;
 
+/** Returns the service that is unreachable, if any, and the time of the data on the page. */
+export function findOutage(): { readonly service: string; readonly since: number } | undefined {
+  const [live, away] = [liveState.value, overview.value?.away];
+  if (live.is === 'away') return { service: 'The console', since: away?.since ?? live.since };
+  return away && { service: 'The coordinator', since: away.since };
+}
+
 /** Subscribes to live updates while the user is signed in and the tab is visible. */
 export function startLive(): void {
   document.addEventListener('visibilitychange', followVisibility);

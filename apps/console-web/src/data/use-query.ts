@@ -1,87 +1,109 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { BACKGROUND_REFRESH, RequestError, request } from './api.ts';
-import { updateCount } from './live.ts';
+import { findOutage, updateCount } from './live.ts';
+import { reconnectDelayMs } from './reconnect.ts';
 import { authState, may } from './session.ts';
+import { Store, useStore } from './store.ts';
 
-/** The last successful response and the current error, if any. */
-export interface Answer<T> {
-  readonly data: T | undefined;
-  readonly loadError: RequestError | undefined;
-  readonly reload: () => void;
-}
+/** The state of a read. Only a ready one has data, so a page cannot show a missing response as an empty one. */
+export type Read<T> = { readonly is: 'ready'; readonly data: T } | Unready;
+export type Unready = { readonly is: 'pending' } | { readonly is: 'failed'; readonly error: RequestError };
+
+/** When to read again: on live updates, never, or when this number changes, such as the time at which a task finished. */
+export type Follow = 'news' | 'once' | number;
+
+/** The errors of the reads on the page. */
+export const readErrors = new Store<readonly RequestError[]>([]);
+const reloadCount = new Store(0);
 
 /** Caches responses, so that navigating back renders immediately. */
-const cache = new Map<string, unknown>();
+const cache = new Map<string, Read<unknown>>();
 authState.follow(() => cache.clear());
 const CACHE_SIZE_MAX = 50;
 const REFETCH_INTERVAL_MS = 1_000;
+const PENDING = { is: 'pending' } as const;
 
-/** Fetches a path and refetches it on live updates. The previous data stays until the new response arrives. */
-export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 'news'): Answer<T> {
-  const [, rerender] = useState({});
-  const state = useRef<{ path: string | undefined; data?: T | undefined; loadError?: RequestError | undefined }>({
-    path,
-  });
-  const load = useRef(() => {});
-  useEffect(() => {
-    if (state.current.path !== path) state.current = { path };
-    if (path === undefined) return;
-    const own = state.current;
-    let [isStale, isBusy, isWanted] = [false, false, false];
-    /** The first request, and the one after a local change, must not be served from the server's cache. */
-    let how: RequestInit = {};
-    const reload = async () => {
-      isWanted = isBusy;
-      if (isBusy || isStale) return;
-      isBusy = true;
-      const init = how;
-      how = BACKGROUND_REFRESH;
-      try {
-        const data = await request<T>(path, init);
-        // A late response must not replace that of a newer request.
-        if (isStale) return;
-        remember(path, data);
-        Object.assign(own, { data, loadError: undefined });
-      } catch (error) {
-        own.loadError = error instanceof RequestError ? error : new RequestError({});
-      }
-      if (isStale) return;
-      rerender({});
-      setTimeout(() => {
-        isBusy = false;
-        if (isWanted) void reload();
-      }, REFETCH_INTERVAL_MS);
-    };
-    load.current = () => {
-      how = {};
-      void reload();
-    };
-    void reload();
-    // Each repeat of a refused request would be another refusal in the audit log.
-    const refresh = () => void (own.loadError?.problem.status === 403 || reload());
-    const unfollow = follow === 'news' ? updateCount.follow(refresh) : () => {};
-    return () => {
-      isStale = true;
-      unfollow();
-    };
-  }, [path, follow]);
-  // A page may show more responses than the cache holds, so each query also keeps its own.
-  const { data, loadError } = state.current.path === path ? state.current : {};
-  return {
-    data: path === undefined ? undefined : ((cache.get(path) as T | undefined) ?? data),
-    loadError,
-    reload: () => load.current(),
-  };
+/** Repeats every read on the page, bypassing the server's cache. */
+export function reloadReads(): void {
+  reloadCount.set(reloadCount.value + 1);
 }
 
-/** Like `useQuery`, for a route about the whole cluster. A user who reads only some queues gets no data and no error. */
-export function useClusterQuery<T>(path: string): Answer<T> {
+/** Fetches a path and keeps it current. Without a path, the read stays pending. */
+export function useQuery<T>(path: string | undefined, follow: Follow = 'news'): Read<T> {
+  const [latest, setLatest] = useState<{ readonly path: string; readonly read: Read<unknown> }>();
+  const reloads = useStore(reloadCount);
+  useEffect(() => {
+    if (path === undefined) return;
+    return poll(path, follow, (read) => {
+      remember(path, read);
+      setLatest((before) => {
+        // The offline banner dates the data, and replacing the page would discard the input of an open dialog.
+        const isKept = read.is === 'failed' && before?.path === path && before.read.is === 'ready';
+        return isKept && (findOutage() || document.querySelector('dialog[open]')) ? before : { path, read };
+      });
+    });
+  }, [path, follow, reloads]);
+  const read = path === undefined ? PENDING : latest?.path === path ? latest.read : (cache.get(path) ?? PENDING);
+  // A 404 is an answer, which the page that expects it explains.
+  useListed(readErrors, read.is === 'failed' && read.error.problem.status !== 404 ? read.error : undefined);
+  return read as Read<T>;
+}
+
+/** Like `useQuery`, for a route about the whole cluster. It stays pending for a user who reads only some queues. */
+export function useClusterQuery<T>(path: string): Read<T> {
   return useQuery<T>(may('read') ? path : undefined);
 }
 
-function remember(path: string, answer: unknown): void {
+/** Keeps an error in a list while the component is mounted. */
+export function useListed(list: Store<readonly RequestError[]>, error: RequestError | undefined): void {
+  useLayoutEffect(() => {
+    if (error === undefined) return;
+    list.set([...list.value, error]);
+    return () => list.set(list.value.toSpliced(list.value.indexOf(error), 1));
+  }, [error]);
+}
+
+/** Reads until the returned function is called: at most once a second, and with a backoff after a transient failure. */
+function poll(path: string, follow: Follow, onRead: (read: Read<unknown>) => void): () => void {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let unfollow = () => {};
+  let [isStopped, failures] = [false, 0];
+  const stopWaiting = () => {
+    clearTimeout(timer);
+    unfollow();
+  };
+  const refresh = () => {
+    stopWaiting();
+    void load(BACKGROUND_REFRESH);
+  };
+  const load = async (init: RequestInit) => {
+    const updates = updateCount.value;
+    const read = await request(path, init).then(
+      (data): Read<unknown> => ({ is: 'ready', data }),
+      (error): Read<unknown> => ({ is: 'failed', error: error instanceof RequestError ? error : new RequestError({}) }),
+    );
+    if (isStopped) return;
+    onRead(read);
+    const status = read.is === 'failed' ? (read.error.problem.status ?? 503) : 200;
+    failures = status >= 500 || status === 429 ? failures + 1 : 0;
+    // Each repeat of a refused request would be another refusal in the audit log.
+    if (status === 403 || (follow !== 'news' && failures === 0)) return;
+    timer = setTimeout(() => {
+      if (updateCount.value !== updates) return refresh();
+      unfollow = updateCount.follow(refresh);
+      if (failures > 0) timer = setTimeout(refresh, reconnectDelayMs(failures - 1));
+    }, REFETCH_INTERVAL_MS);
+  };
+  void load({});
+  return () => {
+    isStopped = true;
+    stopWaiting();
+  };
+}
+
+function remember(path: string, read: Read<unknown>): void {
   cache.delete(path);
-  cache.set(path, answer);
+  if (read.is === 'ready') cache.set(path, read);
   const [oldest] = cache.keys();
   if (cache.size > CACHE_SIZE_MAX && oldest !== undefined) cache.delete(oldest);
 }

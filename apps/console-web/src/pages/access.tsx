@@ -2,36 +2,31 @@ import type { PersonSummary, TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { NewToken } from '../components/dialogs/new-token.tsx';
+import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
 import { KeyTable } from '../components/tables/key-table.tsx';
 import { type Column, LongRows } from '../components/tables/rows.tsx';
 import { PersonLink } from '../components/text/name-links.tsx';
-import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { navigate } from '../data/address.ts';
-import { type Answer, useQuery } from '../data/use-query.ts';
-
-type PeopleAnswer = Answer<{ readonly people: readonly PersonSummary[] }>;
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 /** API keys and people. */
 export function AccessPage() {
-  const people: PeopleAnswer = useQuery('/people', 'once');
   return (
     <>
       <h1>Access</h1>
-      <Tokens onChanged={people.reload} />
-      <People {...people} />
+      <Tokens />
+      <People />
     </>
   );
 }
 
-function Tokens({ onChanged }: { readonly onChanged: () => void }) {
-  const { data, loadError, reload } = useQuery<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
+function Tokens() {
+  const read = useQuery<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
   const [isCreating, setCreating] = useState(false);
-  const reloadAll = () => {
-    reload();
-    onChanged();
-  };
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const { data } = read;
   const create = (
     <GuardedButton needs="admin" look="primary" onClick={() => setCreating(true)}>
       Create API key…
@@ -44,9 +39,9 @@ function Tokens({ onChanged }: { readonly onChanged: () => void }) {
           <Copyable text="reeve token create ci --may read,submit" />
         </Empty>
       ) : (
-        <KeyTable keys={data.tokens} onChanged={reloadAll} />
+        <KeyTable keys={data.tokens} onChanged={reloadReads} />
       )}
-      {isCreating && <NewToken onClose={() => setCreating(false)} onCreated={reloadAll} />}
+      {isCreating && <NewToken onClose={() => setCreating(false)} onCreated={reloadReads} />}
     </Section>
   );
 }
@@ -58,7 +53,8 @@ const PEOPLE_COLUMNS: readonly Column<PersonSummary>[] = [
   { head: 'API keys', is: 'number', cell: ({ keys }) => keys },
 ];
 
-function People({ data, loadError }: PeopleAnswer) {
+function People() {
+  const read = useQuery<{ readonly people: readonly PersonSummary[] }>('/people', 'once');
   const find = (event: SubmitEvent) => {
     event.preventDefault();
     const name = String(new FormData(event.currentTarget as HTMLFormElement).get('name')).trim();
@@ -74,10 +70,12 @@ function People({ data, loadError }: PeopleAnswer) {
   );
   return (
     <Section title="People" actions={form}>
-      {loadError && <p class="error-text">{loadError.message}</p>}
-      {data?.people.length === 0 && <Empty title="No recent users, and no owners of API keys" />}
-      {data !== undefined && data.people.length > 0 && (
-        <LongRows columns={PEOPLE_COLUMNS} rows={data.people} keyOf={({ name }) => name} />
+      {read.is !== 'ready' ? (
+        <Pending of={read} />
+      ) : read.data.people.length === 0 ? (
+        <Empty title="No recent users, and no owners of API keys" />
+      ) : (
+        <LongRows columns={PEOPLE_COLUMNS} rows={read.data.people} keyOf={({ name }) => name} />
       )}
     </Section>
   );

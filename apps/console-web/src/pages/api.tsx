@@ -1,12 +1,14 @@
-import { Copyable, Loading } from '../components/text/text.tsx';
+import { Pending } from '../components/layout/pending.tsx';
+import { Copyable } from '../components/text/text.tsx';
 import { type ApiDocument, buildCurlCommand, type Operation } from '../data/curl-examples.ts';
 import { mayOpen } from '../data/session.ts';
 import { useQuery } from '../data/use-query.ts';
 
 /** Lists the HTTP API operations, each with a curl example. */
 export function ApiPage() {
-  const { data, loadError } = useQuery<ApiDocument>('/openapi.json', 'once');
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
+  const read = useQuery<ApiDocument>('/openapi.json', 'once');
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const { data } = read;
   const calls = Object.entries(data.paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   );

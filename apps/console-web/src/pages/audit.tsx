@@ -1,11 +1,12 @@
 import type { AuditLog } from '@reeve/console/answers';
 import { AUDIT_ACTIONS, AUDIT_CATEGORIES, AUDIT_OUTCOMES, describeGap } from '@reeve/tasks/audit-actions';
+import { Pending } from '../components/layout/pending.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText } from '../components/text/format.ts';
-import { Count, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Count, Empty, Time } from '../components/text/text.tsx';
 import { address, navigate } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 type Entry = AuditLog['entries'][number];
 
@@ -26,17 +27,12 @@ export function AuditPage() {
   const { query } = useStore(address);
   const search = query.toString();
   // Task traffic would make a live page query history every second.
-  const { data, loadError, reload } = useQuery<AuditLog>(`/audit?${search || `perCategory=${PER_CATEGORY}`}`, 'once');
+  const read = useQuery<AuditLog>(`/audit?${search || `perCategory=${PER_CATEGORY}`}`, 'once');
   return (
     <>
       <h1>Audit log</h1>
-      <Filters key={search} query={query} onUnchanged={reload} />
-      {loadError && (
-        <p class="error-text" role="alert">
-          {loadError.message}
-        </p>
-      )}
-      {data === undefined ? !loadError && <Loading /> : <Listing log={data} query={query} />}
+      <Filters key={search} query={query} onUnchanged={reloadReads} />
+      {read.is === 'ready' ? <Listing log={read.data} query={query} /> : <Pending of={read} />}
     </>
   );
 }

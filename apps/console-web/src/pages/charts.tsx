@@ -14,8 +14,11 @@ export function ChartsPage() {
   const filter = { ...(queue && { queue }), ...(handler && { handler }) };
   const [byHandler, byQueue] = [useStatistics({ ...filter, by: 'handler' }), useStatistics({ ...filter, by: 'queue' })];
   const queues = useStore(queueSummaries)?.map((one) => one.queue) ?? [];
-  const offered = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers').data?.handlers ?? [];
-  const handlers = [...offered, ...(byHandler.data?.groups ?? [])].flatMap((one) => one.handler ?? []);
+  const offered = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
+  const handlers = [
+    ...(offered.is === 'ready' ? offered.data.handlers : []),
+    ...(byHandler.is === 'ready' ? byHandler.data.groups : []),
+  ].flatMap((one) => one.handler ?? []);
   return (
     <>
       <PageHeader title="Charts" />
@@ -23,8 +26,8 @@ export function ChartsPage() {
         <NameFilter name="queue" value={queue} names={queues} />
         <NameFilter name="handler" value={handler} names={handlers} />
       </ChartsSection>
-      <StatisticsTable by="handler" groups={byHandler.data?.groups} filter={filter} />
-      <StatisticsTable by="queue" groups={byQueue.data?.groups} filter={filter} />
+      <StatisticsTable by="handler" statistics={byHandler} filter={filter} />
+      <StatisticsTable by="queue" statistics={byQueue} filter={filter} />
     </>
   );
 }

@@ -3,10 +3,11 @@ import { useState } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { Chart } from '../components/charts/chart.tsx';
 import { pendingChange } from '../components/dialogs/change-dialog.tsx';
+import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../components/panels/paused-handlers.tsx';
 import { countText, durationText, holdText, numberText } from '../components/text/format.ts';
-import { Count, Empty, Loading, Span } from '../components/text/text.tsx';
+import { Count, Empty, Span } from '../components/text/text.tsx';
 import { address, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
 import { findLimit, mayOpen } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
@@ -30,11 +31,12 @@ export function FailuresPage() {
   const includeRetrying = query.get('again') !== 'no';
   const states = includeRetrying ? '' : FINAL_FAILURES.map((state) => `&state=${state}`).join('');
   const path = `/failures?archived=true&finishedSince=${encodeURIComponent(since)}${states}`;
-  const { data, loadError } = useQuery<Failures>(path);
+  const read = useQuery<Failures>(path);
+  const data = read.is === 'ready' ? read.data : undefined;
   const countRetryable = useRetryable(path, data);
-  const { data: known } = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
+  const known = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
   const [pausing, setPausing] = useState<string>();
-  const handlers = known?.handlers ?? [];
+  const handlers = known.is === 'ready' ? known.data.handlers : [];
   const shown = new Set(data?.causes.map(({ handler }) => handler));
   const tasks = data?.causes.reduce((sum, cause) => sum + cause.tasks + cause.again, 0) ?? 0;
   return (
@@ -61,9 +63,7 @@ export function FailuresPage() {
           Include tasks that are being retried
         </label>
       </div>
-      {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
-      {data === undefined && !loadError && <Loading />}
-      {data && <Completeness of={data} />}
+      {read.is === 'ready' ? <Completeness of={read.data} /> : <Pending of={read} />}
       {data?.archived?.complete === false && !data.incomplete && (
         <p class="notice note">
           Older archived failures are not counted.{' '}
@@ -99,7 +99,8 @@ function toKey({ error, handler, command }: Cause): string {
 /** Counts the tasks of a cause that the user may retry. A cause can span queues. */
 function useRetryable(path: string, all: Failures | undefined): (cause: Cause) => number {
   const limit = findLimit('operate');
-  const { data: own } = useQuery<Failures>(limit && `${path}&${toQuery({ queue: limit })}`);
+  const read = useQuery<Failures>(limit && `${path}&${toQuery({ queue: limit })}`);
+  const own = read.is === 'ready' ? read.data : undefined;
   return (cause) => {
     const { tasks = 0, archived = 0 } = (limit ? own : all)?.causes.find((one) => toKey(one) === toKey(cause)) ?? {};
     return tasks - archived;

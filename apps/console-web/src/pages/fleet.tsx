@@ -15,7 +15,7 @@ import { StatusBadge } from '../components/text/status.tsx';
 import { Empty, TerminalText, Time } from '../components/text/text.tsx';
 import { toQuery } from '../data/address.ts';
 import { may } from '../data/session.ts';
-import { useQuery } from '../data/use-query.ts';
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 type Revision = FleetReport['revisions'][number];
 type Worker = FleetReport['workers'][number];
@@ -41,9 +41,9 @@ const KEPT_COLUMNS: readonly Column<NonNullable<FleetReport['kept']>[number]>[] 
 
 /** One fleet: its rollout, workers, revisions and logs. */
 export function FleetPage({ name }: { readonly name: string }) {
-  const { data: fleet, loadError, reload } = useQuery<FleetReport>(`/fleets/${encodeURIComponent(name)}`);
+  const read = useQuery<FleetReport>(`/fleets/${encodeURIComponent(name)}`);
   const [dialog, setDialog] = useState<'scale' | Revision>();
-  if (loadError?.problem.code === 'not_found') {
+  if (read.is === 'failed' && read.error.problem.code === 'not_found') {
     return (
       <>
         <PageHeader title={name} parents={PARENTS} />
@@ -51,11 +51,12 @@ export function FleetPage({ name }: { readonly name: string }) {
       </>
     );
   }
-  if (fleet === undefined) return <Pending error={loadError} />;
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const fleet = read.data;
   const { spec, revision, revisions, progress, problem, failing } = fleet;
   const closeDialog = () => {
     setDialog(undefined);
-    reload();
+    reloadReads();
   };
   return (
     <>
@@ -102,7 +103,8 @@ export function FleetPage({ name }: { readonly name: string }) {
 }
 
 function Workers({ fleet }: { readonly fleet: FleetReport }) {
-  const connected = useWorkers().data?.workers ?? [];
+  const read = useWorkers();
+  const connected = read.is === 'ready' ? read.data.workers : [];
   // A worker's id is the name of its process, followed by its session.
   const findId = ({ name }: Worker) =>
     connected.find(({ workerId, record }) => record?.fleet === fleet.name && workerId.startsWith(`${name}-`))?.workerId;
@@ -186,7 +188,7 @@ function Logs({ fleet: { name, workers } }: { readonly fleet: FleetReport }) {
   const fallback = workers.find(({ phase }) => phase === 'failing') ?? workers[0];
   const worker = (workers.find((one) => one.name === chosen) ?? fallback)?.name ?? '';
   const path = `/fleets/${encodeURIComponent(name)}/logs?${toQuery({ worker })}`;
-  const { data, loadError } = useQuery<FleetLog>(disabledReason === undefined ? path : undefined);
+  const read = useQuery<FleetLog>(disabledReason === undefined ? path : undefined);
   const picker = (
     <select
       class="name-filter"
@@ -202,8 +204,8 @@ function Logs({ fleet: { name, workers } }: { readonly fleet: FleetReport }) {
   return (
     <Section title="Logs" note="last 200 lines" actions={disabledReason === undefined && picker}>
       {disabledReason && <Empty title={disabledReason} />}
-      {!disabledReason && (loadError || data === undefined) && <Pending error={loadError} />}
-      {data && <LogTail key={worker} text={data.text || 'No output yet.'} />}
+      {!disabledReason && read.is !== 'ready' && <Pending of={read} />}
+      {read.is === 'ready' && <LogTail key={worker} text={read.data.text || 'No output yet.'} />}
     </Section>
   );
 }

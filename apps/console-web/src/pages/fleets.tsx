@@ -50,11 +50,9 @@ function renderHostStatus({ agent, drain }: Host) {
 
 /** Fleets, their releases and their hosts. */
 export function FleetsPage() {
-  const { data, loadError } = useQuery<{ readonly fleets: readonly Fleet[]; readonly hosts: readonly Host[] }>(
-    '/fleets',
-  );
-  if (data === undefined) return <Pending error={loadError} />;
-  const { fleets, hosts } = data;
+  const read = useQuery<{ readonly fleets: readonly Fleet[]; readonly hosts: readonly Host[] }>('/fleets');
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const { fleets, hosts } = read.data;
   return (
     <>
       <h1>{fleets.length === 0 ? 'Fleets' : countText(fleets.length, 'fleet')}</h1>

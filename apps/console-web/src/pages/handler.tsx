@@ -12,31 +12,33 @@ import { HandlerStatus, PauseHandlerButton, PauseHandlerDialog } from '../compon
 import { useRateSetting } from '../components/panels/rate-limits.tsx';
 import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
-import { useWorkers, WorkersSection } from '../components/tables/worker-table.tsx';
+import { WorkersSection } from '../components/tables/worker-table.tsx';
 import { holdText, workflowName } from '../components/text/format.ts';
 import { toQuery } from '../data/address.ts';
 import { overview } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 /** One handler or workflow: its unfinished tasks, charts and workers. */
 export function HandlerPage({ name }: { readonly name: string }) {
   const filter = { handler: name };
-  const { data, loadError, reload } = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
+  const read = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
   const unfinished = useUnfinishedFacts(filter);
   const statistics = useStatistics({ ...filter, by: 'queue' });
-  const workers = useWorkers().data?.workers.filter(({ record }) => record?.handlers.includes(name));
   const rate = useRateSetting({ kind: 'handler', name });
   const reasons = (useStore(overview)?.queues ?? []).flatMap(({ queue, reasons: all = [] }) =>
     all.filter((one) => one.handler === name).map(({ message, tasks }) => ({ queue, message, tasks })),
   );
   const [isPausing, setPausing] = useState(false);
-  if (data === undefined) return <Pending error={loadError} />;
-  const handler: HandlerSummary = data.handlers.find((one) => one.handler === name) ?? { handler: name, workers: 0 };
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const handler: HandlerSummary = read.data.handlers.find((one) => one.handler === name) ?? {
+    handler: name,
+    workers: 0,
+  };
   const workflow = workflowName(name);
   const closeDialog = () => {
     setPausing(false);
-    reload();
+    reloadReads();
   };
   return (
     <>
@@ -57,8 +59,10 @@ export function HandlerPage({ name }: { readonly name: string }) {
       <WaitingReasons reasons={reasons} />
       <Limits of={[rate]} />
       <ChartsSection statistics={statistics} />
-      <StatisticsTable by="queue" groups={statistics.data?.groups} filter={filter} />
-      {workflow === undefined && <WorkersSection workers={workers} emptyText="No worker offers this handler" />}
+      <StatisticsTable by="queue" statistics={statistics} filter={filter} />
+      {workflow === undefined && (
+        <WorkersSection serves={({ handlers }) => handlers.includes(name)} emptyText="No worker offers this handler" />
+      )}
       <RecentTasks filter={filter} />
       {isPausing && <PauseHandlerDialog handler={name} onClose={closeDialog} />}
     </>

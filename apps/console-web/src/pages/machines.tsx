@@ -3,14 +3,15 @@ import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import { NOTICE_QUEUE } from '@reeve/tasks/queue-name';
 import { useState } from 'preact/hooks';
 import { DrainButton, DrainDialog, type Draining } from '../components/buttons/drain-button.tsx';
+import { Pending } from '../components/layout/pending.tsx';
 import { Coordinators } from '../components/panels/coordinators.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { useRunningTasks, useWorkers, WorkerTable } from '../components/tables/worker-table.tsx';
 import { countText, holdText } from '../components/text/format.ts';
 import { StatusBadge, StatusIcon } from '../components/text/status.tsx';
-import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Count, Empty, Time } from '../components/text/text.tsx';
 import { tasksHref } from '../data/address.ts';
-import { useQuery } from '../data/use-query.ts';
+import { type Read, useQuery } from '../data/use-query.ts';
 
 interface Host extends HostSettings {
   readonly workers: readonly WorkerSummary[];
@@ -25,16 +26,19 @@ interface KnownHost extends HostSettings {
 
 /** Hosts with their workers, followed by masters and coordinators. */
 export function MachinesPage() {
-  const { data, loadError } = useWorkers();
-  const { data: masters } = useQuery<{ readonly masters: readonly MasterSummary[] }>('/masters');
-  const { data: fleets } = useQuery<{ readonly hosts: readonly KnownHost[] }>('/fleets');
+  const read = useWorkers();
+  const masters = useQuery<{ readonly masters: readonly MasterSummary[] }>('/masters');
+  const fleets = useQuery<{ readonly hosts: readonly KnownHost[] }>('/fleets');
   const [draining, setDraining] = useState<Draining>();
   const running = useRunningTasks();
-  const { data: failed } = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
-  const hosts = groupByHost(data.workers, fleets?.hosts ?? []);
+  const failed = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
+  if (read.is !== 'ready') return <Pending of={read} />;
+  // Without the drains, a drained host would look available.
+  if (fleets.is !== 'ready') return <Pending of={fleets} />;
+  const { data } = read;
+  const hosts = groupByHost(data.workers, fleets.data.hosts);
   const confirmDrain = ({ host, busy }: Host) =>
-    setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, fleets?.hosts) });
+    setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, fleets.data.hosts) });
   const slots = hosts.reduce((sum, host) => sum + host.slots, 0);
   return (
     <>
@@ -58,11 +62,13 @@ export function MachinesPage() {
             host={host}
             onDrain={() => confirmDrain(host)}
             running={running}
-            failed={failed?.groups.find((group) => group.host === host.host)?.tasks ?? 0}
+            failed={
+              failed.is === 'ready' ? failed.data.groups.find((group) => group.host === host.host)?.tasks : undefined
+            }
           />
         ))}
       </ul>
-      <Masters masters={masters?.masters ?? []} />
+      {masters.is === 'ready' && <Masters masters={masters.data.masters} />}
       <Coordinators />
       {draining && <DrainDialog {...draining} onClose={() => setDraining(undefined)} />}
     </>
@@ -74,8 +80,9 @@ function DisconnectedWorkers({
   running,
   workers,
 }: Pick<HostProps, 'running'> & { readonly workers: readonly WorkerSummary[] }) {
+  if (running.is !== 'ready') return null;
   const connected = new Set(workers.map(({ workerId }) => workerId));
-  const lost = running.filter(({ worker }) => worker !== undefined && !connected.has(worker));
+  const lost = running.data.groups.filter(({ worker }) => worker !== undefined && !connected.has(worker));
   if (lost.length === 0) return null;
   const names = [...new Set(lost.map(({ worker }) => worker))];
   const tasks = lost.reduce((sum, group) => sum + group.tasks, 0);
@@ -118,8 +125,8 @@ function describeDrainImpact(host: string, hosts: readonly Host[], known: readon
 
 interface HostProps {
   readonly host: Host;
-  readonly running: TaskGroups['groups'];
-  readonly failed: number;
+  readonly running: Read<TaskGroups>;
+  readonly failed: number | undefined;
   readonly onDrain: () => void;
 }
 
@@ -132,7 +139,7 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
         <span>
           {Math.min(busy, slots)} of {slots} busy
         </span>
-        {failed > 0 && (
+        {failed !== undefined && (
           <a href={tasksHref({ state: ['failed', 'lost'], host, finishedSince: '24h' })} class="danger">
             <StatusIcon is="failed" /> <Count of={failed} /> failed here in 24 hours
           </a>

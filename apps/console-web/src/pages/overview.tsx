@@ -122,7 +122,8 @@ interface RetryProps {
 function RetryButton({ filter, tasks: all, message }: RetryProps) {
   const isLimited = findLimit('operate') !== undefined && may('operate', listQueues(filter));
   const path = `/tasks/groups?by=queue&${toQuery(narrowToOperable(filter))}`;
-  const groups = useQuery<TaskGroups>(isLimited ? path : undefined).data?.groups ?? [];
+  const read = useQuery<TaskGroups>(isLimited ? path : undefined);
+  const groups = read.is === 'ready' ? read.data.groups : [];
   const tasks = isLimited ? groups.reduce((sum, group) => sum + group.tasks, 0) : all;
   if (isLimited && tasks === 0) return null;
   return (

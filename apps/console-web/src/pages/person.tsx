@@ -12,7 +12,7 @@ import { countText } from '../components/text/format.ts';
 import { ScheduleLink } from '../components/text/name-links.tsx';
 import { Empty } from '../components/text/text.tsx';
 import { post } from '../data/api.ts';
-import { useQuery } from '../data/use-query.ts';
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 const PARENTS = [['/access', 'Access']] as const;
 const ACTIONS = {
@@ -38,14 +38,15 @@ type Action = keyof typeof ACTIONS;
 
 /** What one person has created, and the end of their access. */
 export function PersonPage({ name }: { readonly name: string }) {
-  const { data: person, loadError, reload } = useQuery<PersonReport>(`/people/${encodeURIComponent(name)}`, 'once');
+  const read = useQuery<PersonReport>(`/people/${encodeURIComponent(name)}`, 'once');
   const [action, setAction] = useState<Action>();
   const [notice, setNotice] = useState('');
-  if (person === undefined) return <Pending error={loadError} />;
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const person = read.data;
   const finish = (text: string) => {
     setAction(undefined);
     setNotice(text);
-    reload();
+    reloadReads();
   };
   const offered: readonly Action[] = person.removed ? ['readmit'] : ['sign-out', 'remove'];
   const others = person.users.filter((user) => user !== person.name);
@@ -63,11 +64,15 @@ export function PersonPage({ name }: { readonly name: string }) {
       {!person.known && <p class="note">Nothing belongs to this name, and no console has seen it recently.</p>}
       {others.length > 0 && <p>This name covers: {others.join(', ')}</p>}
       <Section title="API keys" note="end with this person's access">
-        {person.keys.length === 0 ? <Empty title="No API keys" /> : <KeyTable keys={person.keys} onChanged={reload} />}
+        {person.keys.length === 0 ? (
+          <Empty title="No API keys" />
+        ) : (
+          <KeyTable keys={person.keys} onChanged={reloadReads} />
+        )}
       </Section>
       {person.otherKeys.length > 0 && (
         <Section title="Other API keys that they created" note="keep working">
-          <KeyTable keys={person.otherKeys} onChanged={reload} />
+          <KeyTable keys={person.otherKeys} onChanged={reloadReads} />
         </Section>
       )}
       <Creations person={person} />

@@ -12,7 +12,7 @@ import { QueueTenants } from '../components/panels/tenants.tsx';
 import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
 import { QueueStatus } from '../components/tables/queue-table.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
-import { useWorkers, WorkersSection } from '../components/tables/worker-table.tsx';
+import { WorkersSection } from '../components/tables/worker-table.tsx';
 import { countText, durationText, holdText, rateText } from '../components/text/format.ts';
 import { Loading, Since } from '../components/text/text.tsx';
 import { toQuery } from '../data/address.ts';
@@ -37,7 +37,6 @@ export function QueuePage({ name }: { readonly name: string }) {
   const queues = useStore(queueSummaries);
   const filter = { queue: name };
   const statistics = useStatistics({ ...filter, by: 'handler' });
-  const workers = useWorkers().data?.workers.filter(({ record }) => record?.queues.includes(name));
   const rate = useRateSetting({ kind: 'queue', name });
   if (queues === undefined) return <Loading />;
   const queue: QueueSummary = queues.find((one) => one.queue === name) ?? { ...EMPTY, queue: name };
@@ -68,8 +67,10 @@ export function QueuePage({ name }: { readonly name: string }) {
       />
       <ChartsSection statistics={statistics} />
       <QueueTenants queue={name} />
-      <StatisticsTable by="handler" groups={statistics.data?.groups} filter={filter} />
-      {may('read') && <WorkersSection workers={workers} emptyText="No worker serves this queue" />}
+      <StatisticsTable by="handler" statistics={statistics} filter={filter} />
+      {may('read') && (
+        <WorkersSection serves={(record) => record.queues.includes(name)} emptyText="No worker serves this queue" />
+      )}
       <RecentTasks filter={filter} />
     </>
   );

@@ -1,8 +1,7 @@
 import type { QueueSummary } from '@reeve/console/answers';
-import type { StatisticsSummary } from '@reeve/console/statistics-answers';
 import { LimitButton, PauseButton } from '../components/buttons/queue-buttons.tsx';
-import { RangePicker, useRange, useStatistics } from '../components/charts/statistics.tsx';
-import { buildSummaryColumns, NO_TASKS } from '../components/charts/statistics-table.tsx';
+import { RangePicker, useStatistics } from '../components/charts/statistics.tsx';
+import { useSummaryColumns } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Breakers } from '../components/panels/breakers.tsx';
 import { LimitedKeys } from '../components/panels/limited-keys.tsx';
@@ -16,23 +15,17 @@ import { Count, Empty, Loading } from '../components/text/text.tsx';
 import { overview, queueSummaries } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
 
-type Row = QueueSummary & StatisticsSummary;
-
 const SUMMARY_HEADS = ['Succeeded', 'Failed', 'Wait p95'];
 
 /** Queues with their backlog and recent outcomes, followed by the limits that span queues. */
 export function QueuesPage() {
   const [now, queues] = [useStore(overview), useStore(queueSummaries)];
-  const range = useRange();
-  const totals = new Map(useStatistics({ by: 'queue' }).data?.groups.map((group) => [group.queue, group]));
+  const totals = useSummaryColumns(useStatistics({ by: 'queue' }), 'queue');
   if (queues === undefined) return <Loading />;
-  const rows = queues.map((queue): Row => ({ ...(totals.get(queue.queue) ?? NO_TASKS), ...queue }));
-  const columns: readonly Column<Row>[] = [
+  const columns: readonly Column<QueueSummary>[] = [
     ...QUEUE_COLUMNS,
     { head: 'Workers', is: 'number', isOptional: true, cell: ({ workers }) => <Count of={workers} /> },
-    ...buildSummaryColumns<Row>(range, ({ queue }) => ({ queue }))
-      .filter(({ head }) => SUMMARY_HEADS.includes(head))
-      .map((column) => ({ ...column, isOptional: column.head !== 'Failed' })),
+    ...totals.filter(({ head }) => SUMMARY_HEADS.includes(head)),
     {
       head: 'Actions',
       is: 'actions',
@@ -46,13 +39,13 @@ export function QueuesPage() {
   ];
   return (
     <>
-      <PageHeader title={countText(rows.length, 'queue')}>
+      <PageHeader title={countText(queues.length, 'queue')}>
         <RangePicker />
       </PageHeader>
-      {rows.length === 0 ? (
+      {queues.length === 0 ? (
         <Empty title="No queues yet">A queue appears once it has a worker, a task or a setting.</Empty>
       ) : (
-        <LongRows columns={columns} rows={rows} keyOf={({ queue }) => queue} />
+        <LongRows columns={columns} rows={queues} keyOf={({ queue }) => queue} />
       )}
       <WaitingReasons reasons={now?.reasons ?? []} />
       <RateLimits />

@@ -14,7 +14,7 @@ import { HandlerLink, PersonLink, QueueLink } from '../components/text/name-link
 import { Empty, Time } from '../components/text/text.tsx';
 import { TextWithTasks } from '../components/text/text-with-tasks.tsx';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 const PARENTS = [['/schedules', 'Schedules']] as const;
 const OVERLAP_TEXTS = {
@@ -32,10 +32,10 @@ const SKIP_TEXTS = {
 /** One schedule: its rule, its next runs and its past runs. */
 export function SchedulePage({ name }: { readonly name: string }) {
   // The list is cached by the server, so open tabs cause no further coordinator reads.
-  const { data, loadError, reload } = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
+  const read = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
   const [isBackfilling, setBackfilling] = useState(false);
-  if (data === undefined) return <Pending error={loadError} />;
-  const schedule = data.schedules.find((one) => one.name === name);
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const schedule = read.data.schedules.find((one) => one.name === name);
   if (schedule === undefined) {
     return (
       <>
@@ -48,7 +48,7 @@ export function SchedulePage({ name }: { readonly name: string }) {
   return (
     <>
       <PageHeader title={name} parents={PARENTS} status={<ScheduleStatus schedule={schedule} />}>
-        <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => setBackfilling(true)} />
+        <ScheduleActions schedule={schedule} reload={reloadReads} onBackfill={() => setBackfilling(true)} />
       </PageHeader>
       {[...(reason ? [reason.message] : []), ...warnings].map((text) => (
         <p key={text} class="message notice">
@@ -111,8 +111,9 @@ function describeWebhook({ task, omitted }: ScheduleReport & { readonly omitted?
 function NextRuns({ schedule: { name, timeZone, cron } }: { readonly schedule: ScheduleReport }) {
   const own = useStore(zone) === 'utc' ? 'UTC' : undefined;
   const path = `/schedules/${encodeURIComponent(name)}/next?count=5`;
-  const next = useQuery<{ readonly next: readonly number[] }>(path).data?.next ?? [];
-  if (next.length === 0) return null;
+  const read = useQuery<{ readonly next: readonly number[] }>(path);
+  if (read.is !== 'ready' || read.data.next.length === 0) return null;
+  const { next } = read.data;
   const differs = cron.length > 0 && next.some((at) => clockText(at, timeZone) !== clockText(at, own));
   const columns: readonly Column<number>[] = [
     { head: own ?? 'Your time', is: 'name', cell: (at) => clockText(at, own) },

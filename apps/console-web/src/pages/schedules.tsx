@@ -1,21 +1,22 @@
 import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { BackfillDialog } from '../components/dialogs/backfill-dialog.tsx';
+import { Pending } from '../components/layout/pending.tsx';
 import { formatRule, ScheduleActions, ScheduleStatus } from '../components/panels/schedule-parts.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { clockText, countText, zone } from '../components/text/format.ts';
 import { ScheduleLink } from '../components/text/name-links.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
-import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { reloadReads, useQuery } from '../data/use-query.ts';
 
 /** Schedules with their next and last runs. */
 export function SchedulesPage() {
-  const { data, loadError, reload } = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
+  const read = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
   const [backfilled, setBackfilled] = useState<ScheduleReport>();
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
-  const { schedules } = data;
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const { schedules } = read.data;
   return (
     <>
       <h1>{schedules.length === 0 ? 'Schedules' : countText(schedules.length, 'schedule')}</h1>
@@ -24,7 +25,7 @@ export function SchedulesPage() {
           <Copyable text="reeve schedules put nightly --cron '30 2 * * *' -- ./report.sh" />
         </Empty>
       ) : (
-        <Rows columns={buildColumns(reload, setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
+        <Rows columns={buildColumns(reloadReads, setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
       )}
       {backfilled && <BackfillDialog schedule={backfilled} onClose={() => setBackfilled(undefined)} />}
     </>
@@ -53,7 +54,9 @@ function buildColumns(
     {
       head: 'Actions',
       is: 'actions',
-      cell: (schedule) => <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
+      cell: (schedule) => (
+        <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />
+      ),
     },
   ];
 }

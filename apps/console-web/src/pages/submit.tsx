@@ -42,19 +42,22 @@ export function SubmitPage() {
   );
   const workers = useWorkers();
   const workflow = query.get('workflow');
-  const schema = api.data?.components.schemas[workflow === null ? 'HandlerTaskRequest' : 'WorkflowRequest'];
+  const schemas = api.is === 'ready' ? api.data.components.schemas : undefined;
+  const schema = schemas?.[workflow === null ? 'HandlerTaskRequest' : 'WorkflowRequest'];
   const tabs = [
     { href: '/submit', label: 'Task', isCurrent: workflow === null },
     { href: '/submit?workflow=', label: 'Workflow', isCurrent: workflow !== null },
   ];
-  const isLoaded = workers.data !== undefined || !may('read');
-  const props = schema && isLoaded && { query, fields: listOptionFields(schema), workers: workers.data?.workers };
+  const isLoaded = workers.is !== 'pending' || !may('read');
+  const known = workers.is === 'ready' ? workers.data.workers : undefined;
+  const props = schema && isLoaded && { query, fields: listOptionFields(schema), workers: known };
   const Form = workflow === null ? TaskForm : WorkflowForm;
   return (
     <>
       <PageHeader title={workflow === null ? 'Submit a task' : 'Submit a workflow'} parents={[['/tasks', 'Tasks']]} />
       <Tabs label="Kind of task" tabs={tabs} />
-      {props ? <Form key={String(query)} {...props} /> : <Pending error={api.loadError ?? workers.loadError} />}
+      {api.is !== 'ready' && <Pending of={api} />}
+      {props && <Form key={String(query)} {...props} />}
     </>
   );
 }
@@ -124,7 +127,8 @@ function TaskForm({ query, fields, workers }: FormProps) {
 }
 
 function WorkflowForm({ query, fields, workers }: FormProps) {
-  const known = useQuery<Workflows>('/workflows', 'once').data?.workflows ?? [];
+  const read = useQuery<Workflows>('/workflows', 'once');
+  const known = read.is === 'ready' ? read.data.workflows : [];
   const [name, setName] = useState(query.get('workflow') ?? '');
   const [[definition, input], setTexts] = useState<readonly [string, string]>(['', '']);
   const readMembers = (): readonly Member[] => {
@@ -312,10 +316,10 @@ interface CopyProps {
 /** Loads the payload of a handler's newest task. Renders nothing when there is none to show. */
 function CopyLatest({ handler, label, onLoad }: CopyProps) {
   const isPossible = may('payloads', 'any') && handler !== '';
-  const [latest] =
-    useQuery<TaskPage>(
-      isPossible ? `/tasks?${toQuery({ handler, queue: findLimit('payloads') ?? [] })}&limit=1` : undefined,
-    ).data?.tasks ?? [];
+  const read = useQuery<TaskPage>(
+    isPossible ? `/tasks?${toQuery({ handler, queue: findLimit('payloads') ?? [] })}&limit=1` : undefined,
+  );
+  const [latest] = read.is === 'ready' ? read.data.tasks : [];
   const [errorText, setErrorText] = useState('');
   if (latest === undefined) return null;
   const load = async () => {

@@ -19,6 +19,7 @@ import { toMaskQuery } from '../data/revealed.ts';
 import { type Run, runStart, toStatusFields } from '../data/run-events.ts';
 import { findFailingItem, listItems, type RunItem } from '../data/run-items.ts';
 import { toBadgeStatus } from '../data/task-status.ts';
+import { reloadReads } from '../data/use-query.ts';
 import { useRun } from '../data/use-run.ts';
 import { type Finder, useFinder } from '../run/folded-rows.tsx';
 import { RetryDialog } from '../run/retry-dialog.tsx';
@@ -39,9 +40,9 @@ const LIST = ['/tasks', 'Tasks'] as const;
 
 /** The run page: one task's status, timeline, payload, result and log. */
 export function TaskPage({ taskId }: { readonly taskId: string }) {
-  const { run, loadError, reload } = useRun(taskId);
+  const read = useRun(taskId);
   useMaskOnLeave(taskId);
-  if (run === undefined && loadError?.problem.status === 404) {
+  if (read.is === 'failed' && read.error.problem.status === 404) {
     return (
       <>
         <h1>Task not found</h1>
@@ -54,16 +55,15 @@ export function TaskPage({ taskId }: { readonly taskId: string }) {
       </>
     );
   }
-  if (run === undefined) return <Pending error={loadError} />;
-  return <Report key={`${taskId} ${toMaskQuery(taskId)}`} run={run} reload={reload} />;
+  if (read.is !== 'ready') return <Pending of={read} />;
+  return <Report key={`${taskId} ${toMaskQuery(taskId)}`} run={read.data} />;
 }
 
 interface ReportProps {
   readonly run: Run;
-  readonly reload: () => void;
 }
 
-function Report({ run, reload }: ReportProps) {
+function Report({ run }: ReportProps) {
   const [notice, setNotice] = useState('');
   const { task, journal, family, workflow } = run;
   const { work, parent } = task.spec;
@@ -73,7 +73,7 @@ function Report({ run, reload }: ReportProps) {
   const finder = useFinder();
   const finish = (text: string) => {
     setNotice(text);
-    reload();
+    reloadReads();
   };
   return (
     <article>
@@ -92,7 +92,7 @@ function Report({ run, reload }: ReportProps) {
       <RevealButton run={run} />
       <Result task={task} />
       {workflow && workflow.steps.length > 1 && <Graph run={run} workflow={workflow} />}
-      <RunTimeline run={run} reload={reload} items={items} finder={finder} />
+      <RunTimeline run={run} items={items} finder={finder} />
       {task.hasStreams && !isHidden(task) && (
         <TaskStreams key={`${task.taskId} ${task.retried?.at}`} taskId={task.taskId} queue={task.spec.queue} />
       )}
@@ -155,7 +155,7 @@ interface TimelineProps extends ReportProps {
   readonly finder: Finder;
 }
 
-function RunTimeline({ run, reload, items, finder }: TimelineProps) {
+function RunTimeline({ run, items, finder }: TimelineProps) {
   const [from, setFrom] = useState<string>();
   const { task, workflow } = run;
   const retryButton = (step: string) => (
@@ -188,7 +188,7 @@ function RunTimeline({ run, reload, items, finder }: TimelineProps) {
           onSubmit={(flags) =>
             post(`/tasks/${task.taskId}/retry`, flags)
               .then(() => setFrom(undefined))
-              .then(reload)
+              .then(reloadReads)
           }
           onClose={() => setFrom(undefined)}
         />

@@ -3,14 +3,15 @@ import { parseTime } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
+import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { mayChange, type Selection, TaskTable } from '../components/tables/task-table.tsx';
-import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { GoToTime } from '../components/time/go-to-time.tsx';
 import { address, FILTER_NAMES, type Filter, filterFromQuery, tasksHref, toQuery } from '../data/address.ts';
 import { pushedOut, stabilizeRows } from '../data/stable-rows.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-query.ts';
+import { type Read, reloadReads, useQuery } from '../data/use-query.ts';
 import { BulkActions } from '../task-list/bulk-actions.tsx';
 import { Filters } from '../task-list/filters.tsx';
 import { StatusTabs } from '../task-list/status-tabs.tsx';
@@ -25,14 +26,14 @@ export function TasksPage() {
   const start = before === null ? undefined : parseTime(before, { now: Date.now(), clocks: 'utc' })?.from;
   const words = `${toQuery(filter)}`;
   const path = `/tasks?${words}&limit=${PAGE}${before ? `&before=${encodeURIComponent(before)}` : ''}`;
-  const { data, loadError, reload } = useQuery<TaskPage>(path);
-  const { page, newer, show } = useStableRows(path, data);
+  const read = useQuery<TaskPage>(path);
+  const { page, newer, show } = useStableRows(path, read);
   const { selected, select } = useSelection(path);
   const hasTasks =
     page === undefined || page.tasks.some(mayChange) || (page.tasks.length > 0 && !!(page.next ?? before));
   const finish = () => {
     select([...selected], 'remove');
-    reload();
+    reloadReads();
   };
   return (
     <>
@@ -44,9 +45,7 @@ export function TasksPage() {
         <Filters filter={filter} />
         <BulkActions filter={filter} hasTasks={hasTasks} selected={selected} onDone={finish} />
       </div>
-      {loadError && data === undefined && <p class="error-text">{loadError.message}</p>}
-      {data && <Completeness of={data} />}
-      {page === undefined && !loadError && <Loading />}
+      {read.is === 'ready' ? <Completeness of={read.data} /> : <Pending of={read} />}
       {newer > 0 && before === null && (
         <button type="button" class="newer" onClick={show} data-key="]">
           Show {newer >= PAGE ? `${PAGE}+` : newer} newer
@@ -96,13 +95,14 @@ function useSelection(path: string): Selection {
 }
 
 /** Keeps the displayed rows in place while newer tasks arrive. */
-function useStableRows(path: string, data: TaskPage | undefined) {
+function useStableRows(path: string, read: Read<TaskPage>) {
+  const data = read.is === 'ready' ? read.data : undefined;
   const shown = useRef<{ path: string; page: TaskPage | undefined }>({ path: '', page: undefined });
   const [, rerender] = useState({});
-  const before = shown.current.path === path ? shown.current.page : undefined;
+  const before = data && shown.current.path === path ? shown.current.page : undefined;
   const ids = pushedOut(before, data).slice(0, PAGE);
-  const { data: others } = useQuery<TaskPage>(ids.length === 0 ? undefined : `/tasks?id=${ids.join('&id=')}`);
-  const still = stabilizeRows(before, data, others?.tasks);
+  const others = useQuery<TaskPage>(ids.length === 0 ? undefined : `/tasks?id=${ids.join('&id=')}`);
+  const still = stabilizeRows(before, data, others.is === 'ready' ? others.data.tasks : []);
   shown.current = { path, page: still.page };
   const show = () => {
     shown.current = { path, page: data };

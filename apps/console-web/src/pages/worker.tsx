@@ -15,9 +15,9 @@ const MIB = 1024 * 1024;
 
 /** One worker: what it offers, and its tasks. The tasks remain after it has disconnected. */
 export function WorkerPage({ workerId }: { readonly workerId: string }) {
-  const { data, loadError } = useWorkers();
-  if (data === undefined) return <Pending error={loadError} />;
-  const worker = data.workers.find((one) => one.workerId === workerId);
+  const read = useWorkers();
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const worker = read.data.workers.find((one) => one.workerId === workerId);
   return (
     <>
       <PageHeader title={workerId} parents={[['/machines', 'Machines']]} status={<WorkerStatus worker={worker} />} />
@@ -42,7 +42,7 @@ function WorkerStatus({ worker }: { readonly worker: WorkerSummary | undefined }
 }
 
 function WorkerFacts({ worker }: { readonly worker: ListedWorker }) {
-  const fleets = useQuery<{ readonly fleets: readonly { readonly name: string }[] }>('/fleets').data?.fleets ?? [];
+  const fleets = useQuery<{ readonly fleets: readonly { readonly name: string }[] }>('/fleets');
   if (worker.record === undefined) return null;
   const { host, pid, startedAt, fleet, memoryMb, labels, queues, handlers, runs, workflows } = worker.record;
   const labelTexts = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
@@ -56,7 +56,12 @@ function WorkerFacts({ worker }: { readonly worker: ListedWorker }) {
             ['Process id', pid],
             ['Started', <Time key="" at={startedAt} />],
             ['Uptime', <Since key="" at={startedAt} />],
-            ['Fleet', fleets.some(({ name }) => name === fleet) ? <FleetLink key="" name={fleet} /> : undefined],
+            [
+              'Fleet',
+              fleets.is === 'ready' && fleets.data.fleets.some(({ name }) => name === fleet) ? (
+                <FleetLink key="" name={fleet} />
+              ) : undefined,
+            ],
             ['Runs', [...runs, ...(workflows ? ['workflows'] : [])].join(', '), 'wide'],
           ]}
         />

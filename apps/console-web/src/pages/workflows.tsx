@@ -1,27 +1,28 @@
 import type { Workflows } from '@reeve/console/answers';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
+import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { StateCounts } from '../components/panels/state-counts.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText, durationText } from '../components/text/format.ts';
 import { State } from '../components/text/status.tsx';
-import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { useQuery } from '../data/use-query.ts';
 
 type Runs = Workflows['workflows'][number];
 
 /** Workflows with the outcome of their latest run. */
 export function WorkflowsPage() {
-  const { data, loadError } = useQuery<Workflows>('/workflows');
-  if (data === undefined) return loadError ? <p class="error-text">{loadError.message}</p> : <Loading />;
-  const { workflows } = data;
+  const read = useQuery<Workflows>('/workflows');
+  if (read.is !== 'ready') return <Pending of={read} />;
+  const { workflows } = read.data;
   return (
     <>
       <PageHeader title={workflows.length === 0 ? 'Workflows' : countText(workflows.length, 'workflow')}>
         <PageButton href="/submit?workflow=">Submit workflow</PageButton>
       </PageHeader>
-      <Completeness of={data} />
+      <Completeness of={read.data} />
       {workflows.length === 0 ? (
         <Empty title="No workflow runs yet">
           <p>Define the steps in a YAML file and submit it:</p>

@@ -5,9 +5,9 @@ import { useQuery } from '../data/use-query.ts';
 
 /** Returns a link to the matching tasks with counts by state, or `undefined` when there are none. */
 export function useLinkedTasks(filter: Filter) {
-  const { data } = useQuery<TaskCounts>(`/tasks/counts?archived=true&${toQuery(filter)}`);
-  if (data === undefined || data.tasks === 0) return undefined;
-  const states = Object.entries(data.states)
+  const read = useQuery<TaskCounts>(`/tasks/counts?archived=true&${toQuery(filter)}`);
+  if (read.is !== 'ready' || read.data.tasks === 0) return undefined;
+  const states = Object.entries(read.data.states)
     .filter(([, tasks]) => tasks > 0)
     .map(([state, tasks]) => `${numberText(tasks)} ${state}`);
   return <a href={tasksHref(filter)}>{states.join(', ')}</a>;

@@ -61,17 +61,17 @@ export function TaskRows({ run, depth, stepAction, finder }: RowsProps & { reado
 
 interface NestedProps {
   readonly taskId: string;
-  readonly isFinished: boolean;
+  readonly finishedAt: number | undefined;
   readonly depth: number;
 }
 
 /** Fetches another task and shows its rows. */
-function NestedTask({ taskId, isFinished, depth }: NestedProps) {
-  const { run, loadError } = useRun(taskId, isFinished ? 'once' : 'news');
-  if (run !== undefined) return <TaskRows run={run} depth={depth} />;
+function NestedTask({ taskId, finishedAt, depth }: NestedProps) {
+  const read = useRun(taskId, finishedAt ?? 'news');
+  if (read.is === 'ready') return <TaskRows run={read.data} depth={depth} />;
   return (
     <WideRow depth={depth}>
-      <Pending error={loadError} />
+      <Pending of={read} />
     </WideRow>
   );
 }
@@ -102,7 +102,7 @@ function ChildRow({ item: { child, name, status, period, isWait }, preview, dept
       period={period}
       isWait={isWait}
     >
-      <NestedTask taskId={taskId} isFinished={finishedAt !== undefined} depth={depth + 1} />
+      <NestedTask taskId={taskId} finishedAt={finishedAt} depth={depth + 1} />
     </TimelineRow>
   );
 }
@@ -154,18 +154,19 @@ function ChildList({
   const [{ status, limit }, setView] = useState<{ status?: TaskStatus; limit: number }>({ limit: CHILDREN_PER_PAGE });
   const narrowed = status === undefined ? {} : statusFilter(status);
   const query = toQuery({ ...narrowed, ...(step !== undefined && { step }), limit: `${limit}` });
-  const { data, loadError } = useQuery<TaskChildren>(`/tasks/${taskId}/children?${query}`);
+  const fetched = useQuery<TaskChildren>(`/tasks/${taskId}/children?${query}`);
   // Keep the rows, and the focus, until the next page arrives.
-  const last = useRef(data);
-  last.current = data ?? last.current;
-  const previewOf = usePreviews(last.current?.children.map((child) => child.taskId) ?? []);
-  if (last.current === undefined)
+  const last = useRef(fetched);
+  if (fetched.is !== 'pending') last.current = fetched;
+  const read = last.current;
+  const previewOf = usePreviews(read.is === 'ready' ? read.data.children.map((child) => child.taskId) : []);
+  if (read.is !== 'ready')
     return (
       <WideRow depth={depth}>
-        <Pending error={loadError} />
+        <Pending of={read} />
       </WideRow>
     );
-  const { children, counts, filter } = last.current;
+  const { children, counts, filter } = read.data;
   const total = status === undefined ? counts.tasks : countOf(counts, status);
   const choose = (one: TaskStatus) => setView({ limit: CHILDREN_PER_PAGE, ...(one !== status && { status: one }) });
   const showMore = () => setView((view) => ({ ...view, limit: Math.min(CHILDREN_MAX, limit + MORE_CHILDREN) }));
@@ -213,7 +214,6 @@ interface StepProps extends RowsProps {
 function StepRow({ item: { step, status, period, isWait }, run: { task, workflow }, depth, stepAction }: StepProps) {
   const { name, taskId, state, message, attempts = 1, wakeAt, signals } = step;
   const tasks = countStepTasks(step);
-  const isOver = state !== 'running' && state !== 'waiting';
   return (
     <TimelineRow
       depth={depth}
@@ -242,7 +242,7 @@ function StepRow({ item: { step, status, period, isWait }, run: { task, workflow
       {tasks > 1 ? (
         <ChildList taskId={task.taskId} step={name} depth={depth + 1} />
       ) : (
-        taskId && <NestedTask taskId={taskId} isFinished={isOver} depth={depth + 1} />
+        taskId && <NestedTask taskId={taskId} finishedAt={period?.to} depth={depth + 1} />
       )}
     </TimelineRow>
   );

@@ -17,7 +17,8 @@ export function currentTab({ state, phase }: Filter): TaskStatus | undefined {
 /** One tab per status, with the number of its tasks that match the rest of the filter. */
 export function StatusTabs({ filter }: { readonly filter: Filter }) {
   const { state, phase, awaitingSignal, ...rest } = filter;
-  const { data: counts } = useQuery<TaskCounts>(`/tasks/counts?${toQuery({ ...rest, archived: 'true' })}`);
+  const read = useQuery<TaskCounts>(`/tasks/counts?${toQuery({ ...rest, archived: 'true' })}`);
+  const counts = read.is === 'ready' ? read.data : undefined;
   const current = currentTab(filter);
   const statuses = TASK_STATUSES.filter(
     (status) => !RARE.includes(status) || status === current || (counts !== undefined && countOf(counts, status) > 0),

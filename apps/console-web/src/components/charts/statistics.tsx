@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { address, type Filter, setQueryParameter, toQuery } from '../../data/address.ts';
 import { useStore } from '../../data/store.ts';
-import { type Answer, useQuery } from '../../data/use-query.ts';
+import { type Read, useQuery } from '../../data/use-query.ts';
 import { Pending } from '../layout/pending.tsx';
 import { Section } from '../layout/section.tsx';
 import { Completeness } from '../panels/completeness.tsx';
@@ -20,7 +20,7 @@ export function useRange(): string {
 }
 
 /** Fetches the statistics for the time range in the URL. */
-export function useStatistics(query: Filter): Answer<Statistics> {
+export function useStatistics(query: Filter): Read<Statistics> {
   return useQuery<Statistics>(`/statistics?${toQuery({ ...query, range: useRange() })}`);
 }
 
@@ -43,7 +43,7 @@ export function RangePicker() {
 }
 
 interface Props {
-  readonly statistics: Answer<Statistics>;
+  readonly statistics: Read<Statistics>;
   /** Default: all charts. */
   readonly show?: readonly ChartName[];
   /** Controls before the time range. */
@@ -51,8 +51,7 @@ interface Props {
 }
 
 /** Charts with a shared time range. */
-export function ChartsSection({ statistics: { data, loadError }, show = ALL_CHARTS, children }: Props) {
-  const charts = useMemo(() => data && buildCharts(data), [data]);
+export function ChartsSection({ statistics: read, show = ALL_CHARTS, children }: Props) {
   const controls = (
     <>
       {children}
@@ -61,15 +60,26 @@ export function ChartsSection({ statistics: { data, loadError }, show = ALL_CHAR
   );
   return (
     <Section title="Activity" actions={controls}>
-      {data && <Completeness of={data} />}
+      {read.is === 'ready' ? <Charts data={read.data} show={show} /> : <Pending of={read} />}
+    </Section>
+  );
+}
+
+function Charts({ data, show }: { readonly data: Statistics; readonly show: readonly ChartName[] }) {
+  const charts = useMemo(() => buildCharts(data), [data]);
+  return (
+    <>
+      <Completeness of={data} />
       <div class="chart-grid">
-        {charts ? show.map((name) => <ChartCard key={name} data={charts[name]} />) : <Pending error={loadError} />}
+        {show.map((name) => (
+          <ChartCard key={name} data={charts[name]} />
+        ))}
       </div>
-      {data?.completeSince !== undefined && (
+      {data.completeSince !== undefined && (
         <p class="detail below">
           Tasks that finished before <Time at={data.completeSince} /> may be missing from the charts.
         </p>
       )}
-    </Section>
+    </>
   );
 }

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { post } from '../../data/api.ts';
-import { useClusterQuery } from '../../data/use-query.ts';
+import { reloadReads, useClusterQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { shellWord } from '../dialogs/shell-word.ts';
@@ -29,10 +29,10 @@ type Row = Target & Partial<OpenState> & Pick<Breaker, 'failures'>;
 
 /** The circuit breakers, with a row for each handler or key for which one is open. Absent if there are none. */
 export function Breakers() {
-  const { data, reload } = useClusterQuery<{ readonly breakers: readonly Breaker[] }>('/breakers');
+  const read = useClusterQuery<{ readonly breakers: readonly Breaker[] }>('/breakers');
   const [closing, setClosing] = useState<Target>();
-  if (data === undefined || data.breakers.length === 0) return null;
-  const rows = data.breakers.flatMap(({ open, ...breaker }): readonly Row[] =>
+  if (read.is !== 'ready' || read.data.breakers.length === 0) return null;
+  const rows = read.data.breakers.flatMap(({ open, ...breaker }): readonly Row[] =>
     open.length === 0 ? [breaker] : open.map((one) => ({ ...breaker, ...one })),
   );
   const columns: readonly Column<Row>[] = [
@@ -58,7 +58,7 @@ export function Breakers() {
   ];
   const dismiss = () => {
     setClosing(undefined);
-    reload();
+    reloadReads();
   };
   return (
     <Section title="Circuit breakers">

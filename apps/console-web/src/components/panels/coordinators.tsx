@@ -28,9 +28,9 @@ const COLUMNS: readonly Column<Answer['members'][number]>[] = [
 
 /** The coordinators' roles, replication lag and data size. */
 export function Coordinators() {
-  const { data } = useQuery<Answer>('/coordinators');
-  if (data === undefined) return null;
-  const { status, members } = data;
+  const read = useQuery<Answer>('/coordinators');
+  if (read.is !== 'ready') return null;
+  const { status, members } = read.data;
   return (
     <section aria-labelledby="coordinators">
       <h2 id="coordinators">

@@ -2,7 +2,7 @@ import type { LimitedKeys as Answer } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
 import { type LimitedName, limitKeys } from '../../data/key-changes.ts';
-import { useClusterQuery } from '../../data/use-query.ts';
+import { reloadReads, useClusterQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { LimitDialog } from '../dialogs/limit-dialog.tsx';
 import { type Column, Rows } from '../tables/rows.tsx';
@@ -21,10 +21,10 @@ type EditLimit = (target: LimitTarget) => void;
 
 /** Per-key concurrency limits, fullest first. Renders nothing when no task has a concurrency key. */
 export function LimitedKeys() {
-  const { data, reload } = useClusterQuery<Answer>('/keys');
+  const read = useClusterQuery<Answer>('/keys');
   const [target, edit] = useState<LimitTarget>();
-  if (data === undefined || data.families.length === 0) return null;
-  const { families, keys, limited, uncounted = 0 } = data;
+  if (read.is !== 'ready' || read.data.families.length === 0) return null;
+  const { families, keys, limited, uncounted = 0 } = read.data;
   return (
     <section aria-labelledby="keys">
       <h2 id="keys">
@@ -52,7 +52,7 @@ export function LimitedKeys() {
           commandWith={(limit) => `reeve config set ${target.setting}=${limit}`}
           onLimit={async (limit) => {
             await limitKeys(target, { limit });
-            reload();
+            reloadReads();
           }}
           onClose={() => edit(undefined)}
         />

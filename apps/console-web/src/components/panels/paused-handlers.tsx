@@ -3,6 +3,7 @@ import { changeHandler } from '../../data/handler-changes.ts';
 import { useQuery } from '../../data/use-query.ts';
 import { HoldButton, HoldDialog } from '../buttons/hold-button.tsx';
 import { shellWord } from '../dialogs/shell-word.ts';
+import { renderKnown } from '../layout/pending.tsx';
 import { countText, holdText, numberText } from '../text/format.ts';
 import { HandlerLink } from '../text/name-links.tsx';
 import { StatusBadge } from '../text/status.tsx';
@@ -35,9 +36,9 @@ export function PauseHandlerButton({ handler, onConfirm }: Props) {
 
 export function PauseHandlerDialog({ handler, onClose }: { readonly handler: string; readonly onClose: () => void }) {
   const filter = `handler=${encodeURIComponent(handler)}`;
-  const { data } = useQuery<TaskGroups>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
-  const countOf = (state: string) => data?.groups.find((group) => group.state === state)?.tasks ?? 0;
-  const [waiting, running] = [countOf('waiting'), countOf('running')];
+  const read = useQuery<TaskGroups>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
+  const countOf = (state: string) =>
+    renderKnown(read, ({ groups }) => numberText(groups.find((group) => group.state === state)?.tasks ?? 0));
   return (
     <HoldDialog
       verb="Pause"
@@ -47,9 +48,9 @@ export function PauseHandlerDialog({ handler, onClose }: { readonly handler: str
       onClose={onClose}
     >
       <p>No task for this handler starts, in any queue, until you resume it. Running tasks continue.</p>
-      {data && waiting + running > 0 && (
+      {read.is === 'ready' && read.data.groups.length > 0 && (
         <p>
-          Currently {numberText(waiting)} waiting and {numberText(running)} running.
+          Currently {countOf('waiting')} waiting and {countOf('running')} running.
         </p>
       )}
     </HoldDialog>

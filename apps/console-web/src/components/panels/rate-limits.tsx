@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { tasksHref, toQuery } from '../../data/address.ts';
 import { changeRate, type RateLimit, type RateTarget } from '../../data/rate-changes.ts';
-import { useQuery } from '../../data/use-query.ts';
+import { reloadReads, useQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { shellWord } from '../dialogs/shell-word.ts';
@@ -18,16 +18,17 @@ const KIND_LABELS = { key: 'Key or key family', queue: 'Queue', handler: 'Handle
 
 /** Loads the rate limits. `edit` opens `dialog` for a target, or for a new limit. */
 function useRateLimits() {
-  const { data, reload } = useQuery<{ readonly rates: readonly RateLimit[] }>('/rates');
+  const read = useQuery<{ readonly rates: readonly RateLimit[] }>('/rates');
   const [editing, edit] = useState<RateTarget | 'new'>();
   const close = () => {
     edit(undefined);
-    reload();
+    reloadReads();
   };
-  const dialog = editing && data && (
-    <RateDialog rates={data.rates} target={editing === 'new' ? undefined : editing} onClose={close} />
+  const rates = read.is === 'ready' ? read.data.rates : undefined;
+  const dialog = editing && rates && (
+    <RateDialog rates={rates} target={editing === 'new' ? undefined : editing} onClose={close} />
   );
-  return { rates: data?.rates, edit, dialog };
+  return { rates, edit, dialog };
 }
 
 function findRate(rates: readonly RateLimit[], { kind, name }: RateTarget): RateLimit | undefined {
@@ -53,8 +54,10 @@ export function useRateSetting(target: RateTarget): Setting {
   const by = target.kind === 'queue' ? 'handler' : 'queue';
   const candidates = rates?.filter(({ kind }) => kind === by) ?? [];
   const query = toQuery({ by, state: 'waiting', [target.kind]: target.name });
-  const { data: waiting } = useQuery<TaskGroups>(candidates.length === 0 ? undefined : `/tasks/groups?${query}`);
-  const others = candidates.filter(({ name }) => waiting?.groups.some((group) => group[by] === name));
+  const waiting = useQuery<TaskGroups>(candidates.length === 0 ? undefined : `/tasks/groups?${query}`);
+  const others = candidates.filter(
+    ({ name }) => waiting.is === 'ready' && waiting.data.groups.some((group) => group[by] === name),
+  );
   const text =
     current === undefined ? `None on this ${target.kind}` : `${current.rate}, burst ${numberText(current.burst)}`;
   return [

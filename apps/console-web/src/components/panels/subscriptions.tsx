@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { post, remove } from '../../data/api.ts';
 import { parsePayload } from '../../data/parse-payload.ts';
 import { lastChange } from '../../data/queue-changes.ts';
-import { useQuery } from '../../data/use-query.ts';
+import { reloadReads, useQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { shellWord } from '../dialogs/shell-word.ts';
@@ -21,9 +21,9 @@ interface DialogProps {
 
 /** Lists the subscriptions of handlers to events, if there are any. */
 export function Subscriptions() {
-  const { data, reload } = useQuery<{ readonly subscriptions: readonly EventSubscription[] }>('/subscriptions');
+  const read = useQuery<{ readonly subscriptions: readonly EventSubscription[] }>('/subscriptions');
   const [open, setOpen] = useState<{ readonly Dialog: typeof EmitDialog; readonly subscription: EventSubscription }>();
-  if (data === undefined || data.subscriptions.length === 0) return null;
+  if (read.is !== 'ready' || read.data.subscriptions.length === 0) return null;
   const columns: readonly Column<EventSubscription>[] = [
     { head: 'Event', is: 'name', cell: ({ event }) => event },
     { head: 'Handler', cell: ({ handler }) => <HandlerLink name={handler} /> },
@@ -57,11 +57,11 @@ export function Subscriptions() {
   ];
   const close = () => {
     setOpen(undefined);
-    reload();
+    reloadReads();
   };
   return (
     <Section title="Subscriptions">
-      <Rows columns={columns} rows={data.subscriptions} keyOf={({ event, handler }) => `${event} ${handler}`} />
+      <Rows columns={columns} rows={read.data.subscriptions} keyOf={({ event, handler }) => `${event} ${handler}`} />
       {open && <open.Dialog subscription={open.subscription} onClose={close} />}
     </Section>
   );

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
 import { patch } from '../../data/api.ts';
 import { lastChange } from '../../data/queue-changes.ts';
-import { useClusterQuery, useQuery } from '../../data/use-query.ts';
+import { reloadReads, useClusterQuery, useQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { shellWord } from '../dialogs/shell-word.ts';
@@ -21,12 +21,13 @@ interface Weight {
 
 /** Loads the weights. `edit` opens `dialog` for a fairness key; the empty key asks for one. */
 function useWeights() {
-  const { data, reload } = useClusterQuery<{ readonly weights: readonly Weight[] }>('/weights');
+  const read = useClusterQuery<{ readonly weights: readonly Weight[] }>('/weights');
   const [editing, edit] = useState<string>();
-  const weights = new Map<string | undefined, number>(data?.weights.map((one) => [one.fairnessKey, one.weight]));
+  const list = read.is === 'ready' ? read.data.weights : undefined;
+  const weights = new Map<string | undefined, number>(list?.map((one) => [one.fairnessKey, one.weight]));
   const close = () => {
     edit(undefined);
-    reload();
+    reloadReads();
   };
   const columns: readonly Column<{ readonly fairnessKey?: string | undefined }>[] = [
     { head: 'Weight', is: 'number', cell: ({ fairnessKey }) => weights.get(fairnessKey) ?? WEIGHT_DEFAULT },
@@ -41,16 +42,17 @@ function useWeights() {
         ),
     },
   ];
-  const dialog = editing !== undefined && data && <WeightDialog given={editing} weights={weights} onClose={close} />;
+  const dialog = editing !== undefined && list && <WeightDialog given={editing} weights={weights} onClose={close} />;
   // Without the list, every tenant would seem to have the default weight.
-  return { list: data?.weights, columns: data === undefined ? [] : columns, edit, dialog };
+  return { list, columns: list === undefined ? [] : columns, edit, dialog };
 }
 
 /** How the tenants share a queue. Renders nothing while no task of the queue has a fairness key. */
 export function QueueTenants({ queue }: { readonly queue: string }) {
-  const { data } = useQuery<Tenants>(`/queues/${encodeURIComponent(queue)}/tenants`);
+  const read = useQuery<Tenants>(`/queues/${encodeURIComponent(queue)}/tenants`);
   const weights = useWeights();
-  const { tenants = [], others = { running: 0, ready: 0 } } = data ?? {};
+  if (read.is !== 'ready') return null;
+  const { tenants, others = { running: 0, ready: 0 } } = read.data;
   const total = tenants.reduce((sum, { running }) => sum + running, others.running);
   const columns: readonly Column<Tenants['tenants'][number]>[] = [
     {

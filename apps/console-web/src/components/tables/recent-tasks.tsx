@@ -10,17 +10,21 @@ const TASKS_SHOWN = 10;
 
 /** The newest tasks that match a filter, with a link to all of them. */
 export function RecentTasks({ filter, title = 'Recent tasks' }: { readonly filter: Filter; readonly title?: string }) {
-  const { data, loadError } = useQuery<TaskPage>(`/tasks?${toQuery(filter)}&limit=${TASKS_SHOWN}`);
+  const read = useQuery<TaskPage>(`/tasks?${toQuery(filter)}&limit=${TASKS_SHOWN}`);
   const all = (
     <a href={tasksHref(filter)} aria-label={`View all: ${title}`}>
       View all
     </a>
   );
   return (
-    <Section title={title} actions={data?.tasks.length !== 0 && all}>
-      {data === undefined && <Pending error={loadError} />}
-      {data?.tasks.length === 0 && <Empty title="No tasks" />}
-      {data && data.tasks.length > 0 && <TaskTable tasks={data.tasks} filter={filter} />}
+    <Section title={title} actions={(read.is !== 'ready' || read.data.tasks.length > 0) && all}>
+      {read.is !== 'ready' ? (
+        <Pending of={read} />
+      ) : read.data.tasks.length === 0 ? (
+        <Empty title="No tasks" />
+      ) : (
+        <TaskTable tasks={read.data.tasks} filter={filter} />
+      )}
     </Section>
   );
 }

@@ -1,6 +1,7 @@
 import type { TaskGroups } from '@reeve/console/answers';
 import type { WorkerSummary } from '@reeve/sdk';
-import { useClusterQuery, useQuery } from '../../data/use-query.ts';
+import { type Read, useClusterQuery, useQuery } from '../../data/use-query.ts';
+import { renderKnown } from '../layout/pending.tsx';
 import { Section } from '../layout/section.tsx';
 import { HandlerLink, NameLinks, QueueLink, WorkerLink } from '../text/name-links.tsx';
 import { Empty, Time } from '../text/text.tsx';
@@ -15,13 +16,13 @@ export function useWorkers() {
 }
 
 /** Counts the running tasks by worker and handler. */
-export function useRunningTasks(): TaskGroups['groups'] {
-  return useQuery<TaskGroups>('/tasks/groups?state=running&by=worker,handler,command').data?.groups ?? [];
+export function useRunningTasks(): Read<TaskGroups> {
+  return useQuery<TaskGroups>('/tasks/groups?state=running&by=worker,handler,command');
 }
 
 interface TableProps {
   readonly workers: readonly WorkerSummary[];
-  readonly running: TaskGroups['groups'];
+  readonly running: Read<TaskGroups>;
 }
 
 export function WorkerTable({ workers, running }: TableProps) {
@@ -30,7 +31,10 @@ export function WorkerTable({ workers, running }: TableProps) {
     { head: 'Slots', cell: (worker) => <SlotUsage worker={worker} /> },
     {
       head: 'Running',
-      cell: ({ workerId }) => <RunningTasks groups={running.filter(({ worker }) => worker === workerId)} />,
+      cell: ({ workerId }) =>
+        renderKnown(running, ({ groups }) => (
+          <RunningTasks groups={groups.filter(({ worker }) => worker === workerId)} />
+        )),
     },
     { head: 'Queues', cell: ({ record }) => <NameLinks names={record?.queues ?? []} link={QueueLink} most={4} /> },
     { head: 'Started', is: 'number', cell: ({ record }) => record && <Time at={record.startedAt} /> },
@@ -38,16 +42,16 @@ export function WorkerTable({ workers, running }: TableProps) {
   return <LongRows columns={columns} rows={workers} keyOf={({ workerId }) => workerId} />;
 }
 
-/** The workers of a queue or a handler. @param emptyText shown when there are none */
-export function WorkersSection({
-  workers,
-  emptyText,
-}: {
-  readonly workers: readonly WorkerSummary[] | undefined;
+interface SectionProps {
+  readonly serves: (record: NonNullable<WorkerSummary['record']>) => boolean;
   readonly emptyText: string;
-}) {
-  const running = useRunningTasks();
-  if (workers === undefined) return null;
+}
+
+/** The workers of a queue or a handler. */
+export function WorkersSection({ serves, emptyText }: SectionProps) {
+  const [read, running] = [useWorkers(), useRunningTasks()];
+  if (read.is !== 'ready') return null;
+  const workers = read.data.workers.filter(({ record }) => record && serves(record));
   return (
     <Section title="Workers">
       {workers.length === 0 ? <Empty title={emptyText} /> : <WorkerTable workers={workers} running={running} />}

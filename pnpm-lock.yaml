@@ -571,6 +571,9 @@ importers:
       '@dagrejs/dagre':
         specifier: 3.1.5
         version: 3.1.5
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
       '@reeve/console':
         specifier: workspace:*
         version: link:../console

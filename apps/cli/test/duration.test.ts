@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { formatDuration, parseDuration, sessionDuration } from '../src/input/duration.ts';
+import { parseDuration, sessionDuration } from '../src/input/duration.ts';
 
 describe('durations', () => {
   test.each([
@@ -31,18 +31,5 @@ describe('durations', () => {
   test.each(['0', '1ms', '99ms'])('rejects %s as a session timeout', (text) => {
     expect(() => sessionDuration(text)).toThrow('is too short');
     expect(sessionDuration('100ms')).toBe(100);
-  });
-
-  test.each([
-    [0, '0 ms'],
-    [999, '999 ms'],
-    [3_400, '3.4 s'],
-    [59_960, '1m 00s'],
-    [125_000, '2m 05s'],
-    [3_599_600, '1h 00m'],
-    [19_200_000, '5h 20m'],
-    [273_600_000, '3d 4h'],
-  ])('formats %d ms as %s', (ms, text) => {
-    expect(formatDuration(ms)).toBe(text);
   });
 });

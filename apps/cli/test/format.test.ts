@@ -42,8 +42,8 @@ describe('describeStatus()', () => {
 
 test('formatTime() shows the absolute and the relative time', () => {
   const at = new Date(2026, 1, 3, 4, 5, 6).getTime();
-  expect(formatTime(at, at + 90_000)).toBe('2026-02-03 04:05:06 (1m 30s ago)');
-  expect(formatTime(at, at - 5_000)).toBe('2026-02-03 04:05:06 (in 5.0 s)');
+  expect(formatTime(at, at + 90_000)).toBe('2026-02-03 04:05:06 (1 min 30 s ago)');
+  expect(formatTime(at, at - 5_000)).toBe('2026-02-03 04:05:06 (in 5 s)');
 });
 
 test.each([0, 7, 999, 1_000, 65_536, 100_000, 1_234_567, 12_345_678_901])(

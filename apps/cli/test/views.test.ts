@@ -95,10 +95,10 @@ describe('formatOverview()', () => {
 
   test('shows the primary, workers, tasks and waiting reasons', () => {
     expect(formatOverview(overview, output, now).split('\n')).toEqual([
-      'primary  m1, epoch 3, for 1m 30s',
+      'primary  m1, epoch 3, for 1 min 30 s',
       'masters  2',
       'workers  1, 2 of 4 slots busy',
-      'tasks    1,200 waiting  4 running  7 succeeded  1 failed  oldest waiting 5.0 s',
+      'tasks    1,200 waiting  4 running  7 succeeded  1 failed  oldest waiting 5 s',
       'waiting  200 ×  all 4 slots are busy',
       '',
       'QUEUE    WAITING  RUNNING',
@@ -178,13 +178,13 @@ describe('formatReport()', () => {
   test('shows the spec and the outcome', () => {
     expect(formatReport(report, output, now).split('\n')).toEqual([
       'task       01a1f9e9-b8ed-7347-b153-56354a4d05b1',
-      'state      failed  command_failed: "make" exited with code 2, took 2.0 s, 3 attempts',
+      'state      failed  command_failed: "make" exited with code 2, took 2 s, 3 attempts',
       'command    make all',
       'queue      builds, priority 5',
-      'submitted  2026-02-03 04:04:06 (1m 00s ago)',
-      'policy     3 attempts, initial backoff 1.0 s, timeout 1m 00s',
+      'submitted  2026-02-03 04:04:06 (1 min ago)',
+      'policy     3 attempts, initial backoff 1 s, timeout 1 min',
       'attempts   3',
-      'finished   2026-02-03 04:04:56 (10.0 s ago)',
+      'finished   2026-02-03 04:04:56 (10 s ago)',
       'worker     w1',
       'stdout     one',
       '           two',
@@ -210,8 +210,8 @@ describe('formatReport()', () => {
     const lines = formatReport({ ...report, status, attempts: [past, last] }, output, now).split('\n');
     expect(lines).toContain('worker     images-2 on h7, release 4f2a');
     expect(lines.filter((line) => /h[78]/.test(line)).slice(0, 2)).toEqual([
-      'history    1  2026-02-03 04:04:06 (1m 00s ago)  h8-1  worker_lost',
-      '           2  2026-02-03 04:04:56 (10.0 s ago), took 2.0 s  images-2 on h7, release 4f2a  timed_out',
+      'history    1  2026-02-03 04:04:06 (1 min ago)  h8-1  worker_lost',
+      '           2  2026-02-03 04:04:56 (10 s ago), took 2 s  images-2 on h7, release 4f2a  timed_out',
     ]);
   });
 
@@ -258,7 +258,7 @@ describe('the demo result', () => {
       'reassignment    2,400 ms  (bound: 2,300 ms, timeout + 300 ms)  of 3 tasks',
       'coordinator     unavailable for 700 ms',
       '',
-      'No task was lost, and none finished twice. (21.0 s)',
+      'No task was lost, and none finished twice. (21 s)',
     ]);
   });
 

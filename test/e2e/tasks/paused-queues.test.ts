@@ -75,7 +75,7 @@ describe('a paused queue', () => {
 
   test('is reported as late, in the overview and by webhook, when its oldest task exceeds the threshold', async () => {
     await run('queues', 'set', 'default', '--limit', '0', '--late', '1s');
-    expect(await run('queues', 'list')).toMatch(/LATENCY ALERT.*\n.*default +0 +0 +0 +1\.0 s/);
+    expect(await run('queues', 'list')).toMatch(/LATENCY ALERT.*\n.*default +0 +0 +0 +1 s/);
     const held = await submit('add');
     const late = async () => (await it.ask<Overview>('/overview')).problems.filter(({ code }) => code === 'late');
     await eventually(async () => (await late()).length > 0, { what: 'the queue latency exceeds its threshold' });

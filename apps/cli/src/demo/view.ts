@@ -1,5 +1,5 @@
+import { formatDuration } from '@reeve/base';
 import { MultiBar, Presets, type SingleBar } from 'cli-progress';
-import { formatDuration } from '../input/duration.ts';
 import { renderDetails } from '../output/details.ts';
 import type { Output } from '../output/output.ts';
 import { SESSION_TIMEOUT_MS } from './cluster.ts';

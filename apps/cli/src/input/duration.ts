@@ -1,4 +1,4 @@
-import { DURATION_MS_MAX, DURATION_UNITS, isNegativeDuration, parseDurationMs } from '@reeve/base';
+import { DURATION_MS_MAX, formatDuration, isNegativeDuration, parseDurationMs } from '@reeve/base';
 import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
@@ -12,18 +12,6 @@ export function parseDuration(text: string): number {
   return ms;
 }
 
-/** Formats a duration with at most two units: `12 ms`, `3.4 s`, `2m 05s`, `5h 20m`, `3d 4h`. */
-export function formatDuration(ms: number): string {
-  if (ms < 1_000) return `${Math.round(ms)} ms`;
-  if (ms < DURATION_UNITS.m - 50) return `${(ms / 1_000).toFixed(1)} s`;
-  const seconds = Math.round(ms / 1_000);
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)}m ${pad(seconds % 60)}s`;
-  const minutes = Math.round(ms / DURATION_UNITS.m);
-  if (minutes < 1_440) return `${Math.floor(minutes / 60)}h ${pad(minutes % 60)}m`;
-  const hours = Math.round(ms / DURATION_UNITS.h);
-  return `${Math.floor(hours / 24)}d ${hours % 24}h`;
-}
-
 /** Formats how long a step took, or `-` if it has not finished. */
 export function formatElapsed({
   startedAt,
@@ -32,10 +20,6 @@ export function formatElapsed({
   return startedAt === undefined || finishedAt === undefined
     ? '-'
     : formatDuration(Math.max(0, finishedAt - startedAt));
-}
-
-function pad(count: number): string {
-  return String(count).padStart(2, '0');
 }
 
 export const duration = optionValue(parseDuration);

@@ -1,8 +1,8 @@
+import { formatDuration } from '@reeve/base';
 import type { BlobReference, Progress, TaskReport, TaskSpec, TaskStatus, TaskSummary } from '@reeve/sdk';
 import { splitAttempts } from '@reeve/tasks/resumptions';
 import { isWorkflow } from '@reeve/tasks/task';
 import { formatValue } from '@reeve/tasks/value-text';
-import { formatDuration } from '../input/duration.ts';
 import type { Colors } from './colors.ts';
 
 type State = TaskSummary['state'];

@@ -1,5 +1,5 @@
+import { formatDuration } from '@reeve/base';
 import type { ScheduleReport } from '@reeve/sdk';
-import { formatDuration } from '../input/duration.ts';
 import type { Output } from './output.ts';
 import { type Column, renderTable } from './table.ts';
 

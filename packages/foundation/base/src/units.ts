@@ -48,6 +48,21 @@ function parseIsoDurationMs(text: string): number | undefined {
   return totalMinutes * DURATION_UNITS.m + Math.ceil(Number(`${seconds}e3`));
 }
 
+/** Formats a duration for people, rounded to at most two units: `12 ms`, `3.4 s`, `2 min 5 s`, `5 h 20 min`, `3 d`. */
+export function formatDuration(ms: number): string {
+  if (Math.round(ms) < 1_000) return `${Math.round(ms)} ms`;
+  if (Math.round(ms / 100) < 600) return `${Math.round(ms / 100) / 10} s`;
+  const [seconds, minutes] = [Math.round(ms / DURATION_UNITS.s), Math.round(ms / DURATION_UNITS.m)];
+  if (seconds < 3_600) return formatTwoUnits(seconds, 60, ['min', 's']);
+  if (minutes < 1_440) return formatTwoUnits(minutes, 60, ['h', 'min']);
+  return formatTwoUnits(Math.round(ms / DURATION_UNITS.h), 24, ['d', 'h']);
+}
+
+function formatTwoUnits(count: number, perLarge: number, [large, small]: readonly [string, string]): string {
+  const rest = count % perLarge;
+  return `${Math.floor(count / perLarge)} ${large}${rest === 0 ? '' : ` ${rest} ${small}`}`;
+}
+
 /** Formats a duration exactly, as `parseDurationMs` reads it: `1h30m`. */
 export function formatExactDuration(ms: number): string {
   let left = ms;

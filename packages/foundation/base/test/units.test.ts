@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parseDurationMs, parseMebibytes } from '../src/units.ts';
+import { formatDuration, parseDurationMs, parseMebibytes } from '../src/units.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -32,3 +32,18 @@ test.each([
 test.each(['', 'G', '512B', '512i', '2000k', '0.1', '1,5G', '-1G'])('parseMebibytes() rejects %j', (text) =>
   expect(parseMebibytes(text)).toBeUndefined(),
 );
+
+test.each([
+  [0, '0 ms'],
+  [999, '999 ms'],
+  [999.6, '1 s'],
+  [3_400, '3.4 s'],
+  [59_960, '1 min'],
+  [125_000, '2 min 5 s'],
+  [3_599_600, '1 h'],
+  [19_200_000, '5 h 20 min'],
+  [86_390_000, '1 d'],
+  [273_600_000, '3 d 4 h'],
+])('formatDuration() formats %d ms as %s', (ms, text) => {
+  expect(formatDuration(ms)).toBe(text);
+});

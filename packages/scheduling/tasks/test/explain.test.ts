@@ -47,7 +47,7 @@ describe('explainWaiting()', () => {
     ['not_due', { spec: specOf({ notBefore: NOW + 12_000_000 }) }, [idle], 'starts in 3 h 20 min'],
     ['sleeping', suspended({ until: NOW + 4_000 }), [idle], 'sleep ends in 4 s'],
     ['awaiting_blob', { ...suspended({ until: NOW + 3_000 }), taskId: idOf(1) }, [idle, stalled], BLOB_WAIT.message],
-    ['sleeping', { ...suspended({ until: NOW + 60_000 }), taskId: idOf(1) }, [stalled], 'sleep ends in 60 s'],
+    ['sleeping', { ...suspended({ until: NOW + 60_000 }), taskId: idOf(1) }, [stalled], 'sleep ends in 1 min'],
     ['awaiting_signal', { ...suspended({ signals: ['yes'] }), taskId: idOf(1) }, [stalled], 'awaiting signal yes'],
     [
       'step_limited',

@@ -1,12 +1,11 @@
 import { request as requestPlain } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { messageOf } from '@reeve/base';
+import { formatDuration, messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
 import { z } from 'zod';
 import { CliError } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { interruptible } from '../../processes/interruptible.ts';
 import type { Deployment } from './deployment.ts';
 import type { WantedHost } from './host-plan.ts';

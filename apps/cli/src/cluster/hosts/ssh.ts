@@ -1,9 +1,8 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { codeOf } from '@reeve/base';
+import { formatDuration, codeOf } from '@reeve/base';
 import { CliError, interrupted, usageError } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { shellQuote } from '../../output/format.ts';
 
 /** The exit code with which ssh reports its own failures. */

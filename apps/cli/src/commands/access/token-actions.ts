@@ -1,9 +1,9 @@
+import { formatDuration } from '@reeve/base';
 import type { Right, Token, TokenStore } from '@reeve/console/tokens';
 import type { AuditEntry } from '@reeve/tasks/audit';
 import { usageError } from '../../cli-error.ts';
 import { type Context, withClient, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { readPerson } from '../../input/read-person.ts';
 import { ago } from '../../output/format.ts';

@@ -1,4 +1,4 @@
-import { messageOf } from '@reeve/base';
+import { formatDuration, messageOf } from '@reeve/base';
 import { updateBackupRecord } from '@reeve/task-store';
 import type { BackupRecord } from '@reeve/tasks';
 import { BackupError } from '../../backup/backup-error.ts';
@@ -9,7 +9,6 @@ import { StageProgress } from '../../backup/stage-progress.ts';
 import { usageError } from '../../cli-error.ts';
 import { type Context, withClient, withoutNamespace } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { createLogger } from '../../logger.ts';
 import { count, formatBytes } from '../../output/format.ts';
 import { barStream } from '../../output/progress.ts';

@@ -1,3 +1,4 @@
+import { formatDuration } from '@reeve/base';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import type { RunnerUser } from '@reeve/worker';
@@ -5,7 +6,6 @@ import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { withEnvFile } from '../../input/env-file.ts';
 import { readableFiles } from '../../input/files.ts';
 import { ALLOW_ANONYMOUS } from '../../input/listen-host.ts';

@@ -1,3 +1,4 @@
+import { formatDuration } from '@reeve/base';
 import {
   awaitsCheck,
   type FleetSpec,
@@ -19,7 +20,6 @@ import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/rel
 import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
 import { inputName } from '../../input/contents.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { readText } from '../../input/text-input.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { count, formatBytes } from '../../output/format.ts';

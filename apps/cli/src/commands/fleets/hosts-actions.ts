@@ -1,3 +1,4 @@
+import { formatDuration } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
 import { type HostDrain, isDrained } from '@reeve/fleets';
@@ -7,7 +8,6 @@ import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';

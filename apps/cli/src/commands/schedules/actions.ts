@@ -1,8 +1,8 @@
+import { formatDuration } from '@reeve/base';
 import { timeZone } from '@reeve/schedules';
 import type { Reeve } from '@reeve/sdk';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { renderTable } from '../../output/table.ts';
 import { formatLocalTime, renderTicks } from '../../output/ticks.ts';
 import { type Changed, changeEach } from '../change-each.ts';

@@ -1,9 +1,9 @@
+import { formatDuration } from '@reeve/base';
 import { basename } from 'node:path';
 import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { type Context, withClient, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { inputName, isStandardInput } from '../../input/contents.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { readPerson } from '../../input/read-person.ts';
 import { readSchedules } from '../../input/schedule-file.ts';
 import { readText } from '../../input/text-input.ts';

@@ -1,6 +1,5 @@
-import { formatExactDuration } from '@reeve/base';
+import { formatDuration, formatExactDuration } from '@reeve/base';
 import type { BackfilledTick, ScheduleReport, TaskFate, TickOutcome } from '@reeve/sdk';
-import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
 import { ago, count, describeWork, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';

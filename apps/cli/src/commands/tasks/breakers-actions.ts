@@ -1,8 +1,8 @@
+import { formatDuration } from '@reeve/base';
 import type { Breaker, BreakerSubject } from '@reeve/sdk';
 import { type BreakerTarget, describeOpenBreaker } from '@reeve/tasks';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { warnUnlessLoaded } from './handlers-actions.ts';

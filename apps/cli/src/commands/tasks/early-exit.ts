@@ -1,8 +1,7 @@
-import { codeOf } from '@reeve/base';
+import { formatDuration, codeOf } from '@reeve/base';
 import type { TaskHandle } from '@reeve/sdk';
 import { CliError } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { count } from '../../output/format.ts';
 
 /** A wait that timed out or was interrupted. */

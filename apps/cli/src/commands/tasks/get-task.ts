@@ -1,3 +1,4 @@
+import { formatDuration } from '@reeve/base';
 import type { TaskReport, TaskSteps } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { toTaskProgress } from '@reeve/tasks';
@@ -7,7 +8,6 @@ import { describeCauses } from '@reeve/tasks/task-error';
 import { formatValue } from '@reeve/tasks/value-text';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
 import { describeBlob, describeState, describeWork, formatTime, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';

@@ -1,10 +1,10 @@
+import { formatDuration } from '@reeve/base';
 import { checkRateTarget, getSession, limitKeys, readKeyLimits, readRateLimits } from '@reeve/sdk/following';
 import { releaseHolds, ThrottleReader } from '@reeve/task-store';
 import { findNamedKeys, flattenKeyLimits, LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { renderTable } from '../../output/table.ts';
 import { withEach } from './pause-actions.ts';

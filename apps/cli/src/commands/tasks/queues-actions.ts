@@ -1,9 +1,9 @@
+import { formatDuration } from '@reeve/base';
 import type { QueueReport } from '@reeve/sdk';
 import type { QueuePause } from '@reeve/tasks';
 import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { withThousands } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';

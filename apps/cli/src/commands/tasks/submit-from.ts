@@ -1,8 +1,8 @@
+import { formatDuration } from '@reeve/base';
 import type { CallOptions, Outcome, Reeve, TaskHandle } from '@reeve/sdk';
 import { CliError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { formatDuration } from '../../input/duration.ts';
 import { countTasks, readTasks } from '../../input/lines.ts';
 import { openRepeatable, type RepeatableInput } from '../../input/repeatable-input.ts';
 import { count, paintState } from '../../output/format.ts';

@@ -1,5 +1,7 @@
 import { persistentStore } from '../../data/store.ts';
 
+export { formatDuration as durationText } from '@reeve/base/units';
+
 /** Whether times are shown in the browser's time zone or in UTC. */
 export const zone = persistentStore<'local' | 'utc'>('zone', 'local');
 
@@ -31,27 +33,6 @@ export function rateText(perSecond: number): string {
 export function sizeText(bytes: number): string {
   const mebibytes = bytes / 1024 / 1024;
   return mebibytes < 1 ? `${exact.format(Math.ceil(bytes / 1024))} KiB` : `${exact.format(Math.round(mebibytes))} MiB`;
-}
-
-/** Formats a duration with at most two units. */
-export function durationText(ms: number): string {
-  if (ms < 1_000) return `${Math.round(ms)} ms`;
-  if (ms < 60_000) return `${Math.round(ms / 100) / 10} s`;
-  const minutes = Math.floor(ms / 60_000);
-  if (minutes < 60) return joinAmounts([minutes, 'min'], [Math.floor((ms % 60_000) / 1_000), 's']);
-  const hours = Math.floor(minutes / 60);
-  return hours < 24
-    ? joinAmounts([hours, 'h'], [minutes % 60, 'min'])
-    : joinAmounts([Math.floor(hours / 24), 'd'], [hours % 24, 'h']);
-}
-
-type Amount = readonly [count: number, unit: string];
-
-function joinAmounts(large: Amount, small: Amount): string {
-  return [large, small]
-    .filter(([count]) => count > 0)
-    .map((amount) => amount.join(' '))
-    .join(' ');
 }
 
 const DAY_MS = 24 * 3_600_000;

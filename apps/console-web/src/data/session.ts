@@ -23,7 +23,6 @@ export interface SignedOut {
 /** The whole page is rendered again when this changes, so components call `may` without subscribing. */
 export const authState = new Store<AuthState>({ is: 'checking' });
 
-const KEY = /^#key=(.+)$/;
 const RETRY_MS = 1_000;
 /** Notices the end of a session, or other rights, on a page that requests nothing. */
 const CHECK_MS = 60_000;
@@ -53,7 +52,7 @@ export function getRights(): Rights {
 export function startSession(): void {
   // Pasting a link over an open page does not reload it.
   addEventListener('hashchange', () => {
-    if (KEY.test(location.hash)) void signInFromUrl();
+    if (findUrlKey() !== undefined) void signInFromUrl();
   });
   // The user may have signed in or out in another tab.
   document.addEventListener('visibilitychange', () => {
@@ -67,11 +66,15 @@ export function startSession(): void {
   void signInFromUrl();
 }
 
+function findUrlKey(): string | undefined {
+  return new URLSearchParams(location.hash.slice(1)).get('key') || undefined;
+}
+
 /** Exchanges the key in the URL for a session cookie, and removes it from the URL. */
 async function signInFromUrl(): Promise<void> {
-  const [, key] = KEY.exec(location.hash) ?? [];
+  const key = findUrlKey();
   if (key !== undefined) history.replaceState(null, '', location.pathname + location.search);
-  await (key === undefined ? checkSession() : signIn(decodeURIComponent(key)));
+  await (key === undefined ? checkSession() : signIn(key));
 }
 
 /** @param key absent for the user of a proxy */

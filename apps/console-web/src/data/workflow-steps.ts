@@ -5,6 +5,10 @@ export function countStepTasks({ tasks }: WorkflowStep): number {
   return Object.values(tasks).reduce((sum, count) => sum + count, 0);
 }
 
+export function countFailedTasks({ tasks: { failed = 0, lost = 0, expired = 0 } }: WorkflowStep): number {
+  return failed + lost + expired;
+}
+
 /** Whether a step that has begun is a sleep or a signal wait. */
 export function isWaitStep(step: WorkflowStep): boolean {
   return step.startedAt !== undefined && countStepTasks(step) === 0;

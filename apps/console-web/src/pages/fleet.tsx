@@ -165,7 +165,7 @@ function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => 
     { head: 'Status', cell: renderStatus },
     { head: 'Release', cell: ({ spec }) => formatRelease(spec) },
     { head: 'Workers', cell: ({ spec }) => formatSize(spec) },
-    { head: 'Author', isOptional: true, cell: ({ author }) => author },
+    { head: 'Author', cell: ({ author }) => author },
     { head: 'Created', is: 'number', cell: ({ at }) => <Time at={at} /> },
     {
       head: 'Actions',

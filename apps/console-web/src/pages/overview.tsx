@@ -176,13 +176,11 @@ const COLUMNS: readonly Column<QueueSummary>[] = [
   {
     head: 'Submitted/s',
     is: 'number',
-    isOptional: true,
     cell: ({ submittedPerSecond }) => rateText(submittedPerSecond),
   },
   {
     head: 'Succeeded/s',
     is: 'number',
-    isOptional: true,
     cell: ({ succeededPerSecond }) => rateText(succeededPerSecond),
   },
   { head: 'Failed/s', is: 'number', cell: ({ failedPerSecond }) => rateText(failedPerSecond) },

@@ -24,7 +24,7 @@ export function QueuesPage() {
   if (queues === undefined) return <Loading />;
   const columns: readonly Column<QueueSummary>[] = [
     ...QUEUE_COLUMNS,
-    { head: 'Workers', is: 'number', isOptional: true, cell: ({ workers }) => <Count of={workers} /> },
+    { head: 'Workers', is: 'number', cell: ({ workers }) => <Count of={workers} /> },
     ...totals.filter(({ head }) => SUMMARY_HEADS.includes(head)),
     {
       head: 'Actions',

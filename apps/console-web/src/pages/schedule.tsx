@@ -12,7 +12,7 @@ import { clockText, countText, durationText, numberText, zone } from '../compone
 import { JsonView } from '../components/text/json-view.tsx';
 import { HandlerLink, PersonLink, QueueLink } from '../components/text/name-links.tsx';
 import { Empty, Time } from '../components/text/text.tsx';
-import { TextWithTasks } from '../components/text/text-with-tasks.tsx';
+import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { useStore } from '../data/store.ts';
 import { reloadReads, useQuery } from '../data/use-query.ts';
 
@@ -52,7 +52,7 @@ export function SchedulePage({ name }: { readonly name: string }) {
       </PageHeader>
       {[...(reason ? [reason.message] : []), ...warnings].map((text) => (
         <p key={text} class="message notice">
-          <TextWithTasks text={text} />
+          <Explanation text={text} />
         </p>
       ))}
       <ScheduleFacts schedule={schedule} />

@@ -8,6 +8,7 @@ import { clockText, countText, zone } from '../components/text/format.ts';
 import { ScheduleLink } from '../components/text/name-links.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { Copyable, Empty, Time } from '../components/text/text.tsx';
+import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { useStore } from '../data/store.ts';
 import { reloadReads, useQuery } from '../data/use-query.ts';
 
@@ -43,20 +44,22 @@ function buildColumns(
       cell: ({ name, reason }) => (
         <>
           <ScheduleLink name={name} isRowLink />
-          <span class="subtext wrapped">{reason?.message}</span>
+          {reason && (
+            <span class="subtext wrapped">
+              <Explanation text={reason.message} />
+            </span>
+          )}
         </>
       ),
     },
     { head: 'Status', cell: (schedule) => <ScheduleStatus schedule={schedule} /> },
-    { head: 'Runs', isOptional: true, cell: formatRule },
+    { head: 'Runs', cell: formatRule },
     { head: 'Next run', cell: (schedule) => <NextRun schedule={schedule} /> },
     { head: 'Last run', cell: renderLastRun },
     {
       head: 'Actions',
       is: 'actions',
-      cell: (schedule) => (
-        <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />
-      ),
+      cell: (schedule) => <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
     },
   ];
 }

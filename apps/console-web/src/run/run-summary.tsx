@@ -7,7 +7,7 @@ import { countText, durationText } from '../components/text/format.ts';
 import { QueueLink, WorkerLink } from '../components/text/name-links.tsx';
 import { StatusIcon } from '../components/text/status.tsx';
 import { CopyButton, Since, Time } from '../components/text/text.tsx';
-import { TextWithTasks } from '../components/text/text-with-tasks.tsx';
+import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { useNow } from '../data/clock.ts';
 import { earliestStart, runStart, toStatusFields } from '../data/run-events.ts';
 import { type Status, toBadgeStatus } from '../data/task-status.ts';
@@ -106,7 +106,11 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
             {progress.note}
           </p>
         )}
-        {reason && <p class="message">Reason: {reason.message}</p>}
+        {reason && (
+          <p class="message">
+            Reason: <Explanation text={reason.message} />
+          </p>
+        )}
       </Callout>
     );
   }
@@ -127,7 +131,7 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
     <Callout status={status} title={title}>
       {isExplained && reason !== undefined && (
         <p class="message">
-          Reason: <TextWithTasks text={reason.message} />
+          Reason: <Explanation text={reason.message} />
         </p>
       )}
     </Callout>

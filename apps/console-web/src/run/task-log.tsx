@@ -80,14 +80,16 @@ function LogViewer({ taskId, attempts, onMasked }: Omit<Props, 'queue'> & Pick<L
             Load earlier ({numberText(Math.ceil(log.from / 1024))} KiB remaining)
           </button>
         )}
-        <a
-          class="button quiet"
-          href={`/api/v1/tasks/${taskId}/logs?attempt=${attempt}&${toMaskQuery(taskId)}`}
-          target="_blank"
-          rel="noreferrer"
-        >
-          View raw log
-        </a>
+        {log !== undefined && (
+          <a
+            class="button quiet"
+            href={`/api/v1/tasks/${taskId}/logs?attempt=${attempt}&${toMaskQuery(taskId)}`}
+            target="_blank"
+            rel="noreferrer"
+          >
+            View raw log
+          </a>
+        )}
       </div>
       {errorText && <p class="error-text">{errorText}</p>}
       {log !== undefined && <MissingOutput log={log} />}

@@ -5,7 +5,13 @@ import { durationText, numberText } from '../components/text/format.ts';
 import { StatusIcon } from '../components/text/status.tsx';
 import { type Filter, tasksHref } from '../data/address.ts';
 import type { Run } from '../data/run-events.ts';
-import { countStepTasks, describeDependencies, describeRole, stepStatus } from '../data/workflow-steps.ts';
+import {
+  countFailedTasks,
+  countStepTasks,
+  describeDependencies,
+  describeRole,
+  stepStatus,
+} from '../data/workflow-steps.ts';
 
 const NODE = { width: 168, height: 54 };
 const MARGIN = 2;
@@ -55,10 +61,12 @@ function Node({ step, filter, centre: { x, y } = { x: 0, y: 0 } }: NodeProps) {
   const { name, after, mayFail, undone, kept, taskId, startedAt, finishedAt, tasks } = step;
   const count = countStepTasks(step);
   const status = stepStatus(step);
-  const word = status === 'open' ? 'pending' : status;
+  const failures = count > 1 && status === 'failed' ? countFailedTasks(step) : 0;
+  const share = `${numberText(failures || (tasks.succeeded ?? 0))} of ${numberText(count)}`;
+  const word = failures > 0 ? `${share} failed` : status === 'open' ? 'pending' : status;
   const href = count > 1 ? tasksHref(filter) : taskId && `/tasks/${taskId}`;
   const took = startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : undefined;
-  const extra = count > 1 ? `${numberText(tasks.succeeded ?? 0)} of ${numberText(count)}` : took;
+  const extra = count > 1 ? failures === 0 && share : took;
   const remark = undone ? 'undone' : kept ? 'kept' : step.state === 'failed' && mayFail ? 'allowed' : extra;
   const box = { left: x - NODE.width / 2, top: y - NODE.height / 2, ...NODE };
   const style = Object.fromEntries(Object.entries(box).map(([side, pixels]) => [side, `${pixels}px`]));

@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { formatDuration, codeOf } from '@reeve/base';
+import { codeOf, formatDuration } from '@reeve/base';
 import { CliError, interrupted, usageError } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';
 import { shellQuote } from '../../output/format.ts';

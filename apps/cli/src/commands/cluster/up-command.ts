@@ -1,6 +1,6 @@
-import { formatDuration } from '@reeve/base';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
+import { formatDuration } from '@reeve/base';
 import type { RunnerUser } from '@reeve/worker';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';

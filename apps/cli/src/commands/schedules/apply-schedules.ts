@@ -1,5 +1,5 @@
-import { formatDuration } from '@reeve/base';
 import { basename } from 'node:path';
+import { formatDuration } from '@reeve/base';
 import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { type Context, withClient, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';

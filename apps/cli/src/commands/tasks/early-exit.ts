@@ -1,4 +1,4 @@
-import { formatDuration, codeOf } from '@reeve/base';
+import { codeOf, formatDuration } from '@reeve/base';
 import type { TaskHandle } from '@reeve/sdk';
 import { CliError } from '../../cli-error.ts';
 import { EXIT_CODES } from '../../exit-codes.ts';

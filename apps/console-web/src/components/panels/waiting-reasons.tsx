@@ -1,6 +1,7 @@
 import { Section } from '../layout/section.tsx';
 import { countText } from '../text/format.ts';
 import { HandlerLink, QueueLink } from '../text/name-links.tsx';
+import { Explanation } from '../text/text-with-tasks.tsx';
 
 interface Reason {
   readonly message: string;
@@ -33,7 +34,7 @@ export function WaitingReasons({ reasons }: { readonly reasons: readonly Reason[
               )}
               :
             </strong>{' '}
-            {message}
+            <Explanation text={message} />
           </li>
         ))}
       </ul>

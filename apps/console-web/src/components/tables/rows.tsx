@@ -10,8 +10,6 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ComponentChildren;
   /** `name` is the row header. `actions` holds buttons, and its heading is visually hidden. */
   readonly is?: 'name' | 'number' | 'actions';
-  /** Hides the column where the table is too narrow for all columns. */
-  readonly isOptional?: boolean;
 }
 
 interface Props<Row> {
@@ -23,39 +21,40 @@ interface Props<Row> {
 /** A table whose rows become blocks on small screens. */
 export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
   return (
-    <table class="rows">
-      <thead>
-        <tr>
-          {columns.map(({ head, is, isOptional }) => (
-            <th key={head} scope="col" class={is === 'number' ? is : undefined} data-optional={isOptional}>
-              {is === 'actions' ? <span class="visually-hidden">{head}</span> : head}
-            </th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map((row) => (
-          <tr key={keyOf(row)}>
-            {columns.map(({ head, cell, is, isOptional }) =>
-              is === 'name' ? (
-                <th key={head} scope="row">
-                  {cell(row)}
-                </th>
-              ) : (
-                <td
-                  key={head}
-                  class={is === 'number' ? is : undefined}
-                  data-optional={isOptional}
-                  data-name={is === 'actions' ? undefined : head}
-                >
-                  {is === 'actions' ? <div class="row-actions">{cell(row)}</div> : cell(row)}
-                </td>
-              ),
-            )}
+    <div class="rows-frame">
+      <table class="rows">
+        <thead>
+          <tr>
+            {columns.map(({ head, is }) => (
+              <th key={head} scope="col" class={is === 'number' ? is : undefined}>
+                {is === 'actions' ? <span class="visually-hidden">{head}</span> : head}
+              </th>
+            ))}
           </tr>
-        ))}
-      </tbody>
-    </table>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr key={keyOf(row)}>
+              {columns.map(({ head, cell, is }) =>
+                is === 'name' ? (
+                  <th key={head} scope="row">
+                    {cell(row)}
+                  </th>
+                ) : (
+                  <td
+                    key={head}
+                    class={is === 'number' ? is : undefined}
+                    data-name={is === 'actions' ? undefined : head}
+                  >
+                    {is === 'actions' ? <div class="row-actions">{cell(row)}</div> : cell(row)}
+                  </td>
+                ),
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }
 

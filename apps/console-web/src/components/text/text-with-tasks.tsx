@@ -1,4 +1,5 @@
 import { TASK_ID_PATTERN } from '../layout/search.tsx';
+import { Time } from './text.tsx';
 
 /** Renders text with task ids turned into links. */
 export function TextWithTasks({ text }: { readonly text: string }) {
@@ -15,5 +16,20 @@ export function TextWithTasks({ text }: { readonly text: string }) {
         ),
       )}
     </bdi>
+  );
+}
+
+const TIMESTAMP = /(\d{4}-\d\d-\d\dT\d\d:\d\d(?::[\d.]+)?Z)/;
+
+/** Renders one of Reeve's own messages, whose times are in UTC, with the times as the rest of the page shows them. */
+export function Explanation({ text }: { readonly text: string }) {
+  return (
+    <>
+      {text
+        .split(TIMESTAMP)
+        .map((part, at) =>
+          at % 2 === 0 ? <TextWithTasks key={at} text={part} /> : <Time key={at} at={Date.parse(part)} />,
+        )}
+    </>
   );
 }

@@ -1,4 +1,4 @@
-import { formatDuration } from '@reeve/base/units';
+import { formatDuration } from '@reeve/base';
 
 /** Formats the time until an event in whole seconds. */
 export function formatWait(ms: number): string {

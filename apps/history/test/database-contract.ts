@@ -84,6 +84,18 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
     expect(await countRows('runs')).toBe(1);
   });
 
+  test('migrateSchema() adds the journal to a database with runs, which stay as they were', async () => {
+    const old = makeRun(1, { steps: [{ name: 'a', kind: 'step', state: 'succeeded', startedAt: 1 }] });
+    await writer.insert('a', [old]);
+    await driver.query('ALTER TABLE reeve_runs DROP COLUMN journal');
+    await driver.query('UPDATE reeve_database SET version = 8');
+    expect(await migrateSchema(driver)).toBe(id);
+    const journal = { record: { submittedAt: START, firstRun: 0, run: 0 }, entries: [] };
+    await writer.insert('a', [{ ...makeRun(2), journal }]);
+    expect(await reader.journal({ taskId: idOf(1) })).toEqual({ runs: [old] });
+    expect(await reader.journal({ taskId: idOf(2) })).toEqual({ runs: [{ ...makeRun(2), journal }] });
+  });
+
   test('a run is returned unchanged, whatever characters and times it has, and only in its namespace', async () => {
     const text = 'nul \0, surrogate \ud800, \'quotes" ? $1 \\ 🙂';
     const run = makeRun(1, {

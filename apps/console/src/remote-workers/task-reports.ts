@@ -1,14 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codeOf, type Deferred, deferred } from '@reeve/base';
 import { type AttemptSpec, clampFraction, toProgressNote, type WorkerSession } from '@reeve/execution';
-import { type DeliveredTask, type RemotePool, toCheckpointRecord, toStreamFailure } from '@reeve/execution/remote';
+import {
+  type DeliveredTask,
+  parseReportedResult,
+  type RemotePool,
+  toCheckpointRecord,
+  toStreamFailure,
+} from '@reeve/execution/remote';
 import { type CompletionResult, toUnavailableError } from '@reeve/task-store';
 import type { AttemptResult, TaskId } from '@reeve/tasks';
 import { interrupted } from './interrupted.ts';
 import type { ValueReferences } from './lease.ts';
 import type { LiveLogs } from './live-logs.ts';
 import { findRefusal } from './poll-body.ts';
-import { parseReportedResult } from './reported-result.ts';
 import { parseReportedWrites } from './reported-writes.ts';
 import { StoreWait } from './store-wait.ts';
 import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';

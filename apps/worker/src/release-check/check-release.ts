@@ -1,9 +1,15 @@
 import { resolve } from 'node:path';
 import { onAbort } from '@reeve/base/signals';
-import { type CheckTasksOptions, checkTasks } from '@reeve/execution/release-check';
+import {
+  type CheckTasksOptions,
+  checkTasks,
+  type ReplaySourceOptions,
+  readReplaySource,
+} from '@reeve/execution/release-check';
 import type { ReleaseReport, ReleaseSelection, ReplayReport } from '@reeve/execution/release-report';
 import { CheckerSupervisor } from './checker-supervisor.ts';
-import { type RunReplayOptions, replayInProcess } from './run-replay.ts';
+import { replayInNode } from './node-replay.ts';
+import type { ReplayRequest } from './replay-request.ts';
 
 export { withReadSession } from '@reeve/execution/release-check';
 
@@ -30,11 +36,20 @@ export async function runReleaseCheck(options: ReleaseCheckOptions): Promise<Rel
   }
 }
 
+export interface RunReplayOptions
+  extends ReplaySourceOptions,
+    Pick<ReplayRequest, 'handlers' | 'runsSteps' | 'inspect'> {
+  readonly namespace: string;
+  readonly runtime: 'node' | 'python';
+}
+
 /** Loads handler modules as a worker does, and runs one task on them from its records. */
-export function runReplay(
-  options: Omit<RunReplayOptions, 'env'> & { readonly namespace: string },
-): Promise<ReplayReport> {
-  return replayInProcess({ ...options, env: { ...toHandlerEnv(options.namespace), REEVE_REPLAY: '1' } });
+export async function runReplay(options: RunReplayOptions): Promise<ReplayReport> {
+  const env = { ...toHandlerEnv(options.namespace), REEVE_REPLAY: '1' };
+  const request = { ...options, ...(await readReplaySource(options)), env };
+  if (options.runtime === 'node') return replayInNode(request);
+  // Loaded here, because it brings the engine into this process.
+  return (await import('./python-replay.ts')).replayInPython(request);
 }
 
 /** Handlers do not inherit credentials from a worker either. */

@@ -3,6 +3,7 @@ export type { RunOptionsByHandler } from './handler/run-options.ts';
 export * from './hosting/call-hosts.ts';
 export { MISUSE_CODES } from './hosting/exchange.ts';
 export * from './hosting/hosting-budget.ts';
+export { parseReportedResult } from './hosting/reported-result.ts';
 export { findBatchProblem, toEventOffers } from './pool/handler-catalog.ts';
 export * from './remote/remote-pool.ts';
 export * from './remote/remote-worker-store.ts';

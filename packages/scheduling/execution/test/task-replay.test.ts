@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { type DurableHandlerContext, durableHandler } from '@reeve/sdk/handlers';
 import { type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { HostedHandler } from '../src/handler/run-handler.ts';
@@ -15,7 +15,10 @@ const done = (name: string, more: Partial<JournalEntry>): JournalEntry => ({
   ...more,
 });
 
-function replay(run: (context: DurableHandlerContext) => Promise<unknown>, entries: JournalEntry[] = [], from = '') {
+function replay(
+  run: (context: DurableHandlerContext) => Promise<unknown>,
+  { entries = [] as JournalEntry[], from = '', runsSteps = true } = {},
+) {
   const record = { submittedAt: 0, firstRun: 0, run: 0 };
   const calls = toRecordedCalls(entries, entries);
   const stored = { record, entries, calls, links: [], childRun: 0, isCancelled: false, lastAttemptEndedAt: 0 };
@@ -28,7 +31,7 @@ function replay(run: (context: DurableHandlerContext) => Promise<unknown>, entri
     {
       handlers: new Map([['h', handler]]),
       readChild: async () => ({ kind: 'missing' }),
-      runsSteps: true,
+      runsSteps,
       onOutput() {},
     },
   );
@@ -41,6 +44,46 @@ test('replayTask() stops before an emit, and lets the steps beside it finish', a
   const report = await replay(({ step, emit }) => Promise.all([step('slow', slow), emit('paid', 1)]));
   expect(report).toMatchObject({ end: 'stopped', before: 'request "emit"' });
   expect(report.ran).toEqual([{ name: 'slow' }]);
+});
+
+test('replayTask() reports an emit as a request, not as a step that it could run', async () => {
+  const emitted = await replay(({ emit }) => emit('paid', 1), { runsSteps: false });
+  const named = await replay(({ step }) => step('emit paid', () => {}), { runsSteps: false });
+  expect([emitted.before, named.before]).toEqual(['request "emit"', 'step "emit paid"']);
+});
+
+afterEach(() => void jest.useRealTimers());
+
+async function inVirtualTime<T>(start: () => Promise<T>): Promise<T> {
+  jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
+  let isOver = false;
+  const work = start().finally(() => {
+    isOver = true;
+  });
+  for (let seconds = 0; !isOver && seconds < 600; seconds += 1) {
+    await nextTurn();
+    await jest.advanceTimersByTimeAsync(1_000);
+  }
+  expect(isOver).toBe(true);
+  return work;
+}
+
+test.each(['sleep', 'signal'])('replayTask() gives up on a step that awaits an open %s', async (kind) => {
+  const run = ({ step, sleep, waitForSignal }: DurableHandlerContext) => {
+    const waiting = (async () => void (await (kind === 'sleep' ? sleep('nap', '1d') : waitForSignal('go'))))();
+    return step('stuck', () => waiting);
+  };
+  const report = await inVirtualTime(() => replay(run));
+  expect(report).toMatchObject({ end: 'waiting', ran: [{ name: 'stuck', error: { code: 'aborted' } }] });
+});
+
+test('replayTask() lets a step take any time while no wait is open', async () => {
+  const slow = () => new Promise((resolve) => setTimeout(() => resolve('done'), 120_000));
+  const run = async ({ step, race, waitForSignal }: DurableHandlerContext) => {
+    await race([waitForSignal('stop'), step('quick', () => {})]);
+    return step('slow', slow);
+  };
+  expect(await inVirtualTime(() => replay(run))).toMatchObject({ end: 'succeeded', result: 'done' });
 });
 
 const NUMBERED = [
@@ -66,7 +109,7 @@ test.each([
       await Promise.all([step('a', () => {}), step('b', () => {})]);
       return step('c', () => 'end');
     };
-    const { ran, result, difference } = await replay(run, entries, from);
+    const { ran, result, difference } = await replay(run, { entries, from });
     expect([ran, result, difference]).toEqual([[{ name: from }, { name: 'c' }], 'end', undefined]);
   },
 );

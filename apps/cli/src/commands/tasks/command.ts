@@ -109,10 +109,10 @@ function addReplay(tasks: Command, act: Act): void {
       'Run a live or archived task on local code, from its recorded steps. It writes nothing to the cluster, and stops before the first step without a record.',
     )
     .addArgument(nameArgument('task', '<id>', 'Task id'))
-    .argument('<files...>', 'JavaScript or TypeScript modules that export its handler')
+    .argument('<files...>', 'JavaScript, TypeScript or Python modules that export its handler')
     .option('--run', 'Run the steps without a record, or a plain handler, with their real side effects')
     .option('--from <step>', 'Ignore the records of this step and of the calls made after it finished')
-    .option('--inspect', 'Wait for a debugger before loading the files')
+    .option('--inspect', 'Wait for a debugger before loading the files; Python needs debugpy')
     .option(
       '--inspect-port <port>',
       'Port of the debugger, on 127.0.0.1 (default: 9229)',

@@ -27,14 +27,16 @@ export async function replayTask(
   if (!isTaskId(id))
     throw usageError(`Invalid task id ${quote(id)}`, 'Pass the whole id, as "reeve tasks list" shows it.');
   const python = files.find((file) => file.endsWith('.py'));
-  if (python !== undefined)
+  const other = files.find((file) => !file.endsWith('.py'));
+  if (python !== undefined && other !== undefined)
     throw usageError(
-      `Cannot replay the Python module ${quote(python)}`,
-      'Only JavaScript and TypeScript handlers can be replayed.',
+      `Cannot load ${quote(python)} together with ${quote(other)}`,
+      'Pass either Python modules, or JavaScript and TypeScript modules.',
     );
   const options = {
     ...{ taskId: id, handlers: readableFiles(files), runsSteps: run === true, from, signal },
     ...{ namespace: settings.place.namespace, ...clientTls(settings.tls) },
+    runtime: python === undefined ? ('node' as const) : ('python' as const),
     inspect: (inspect ?? inspectPort) === undefined ? undefined : `127.0.0.1:${inspectPort ?? 9229}`,
   };
   const report = await withReeve(context, (reeve) => {

@@ -46,6 +46,8 @@ export interface ReplayHooks {
   readonly timeoutLeftMs?: number | undefined;
   /** Called with the name of each step, wait and child that the handler reaches. */
   readonly onCall?: (name: string) => void;
+  /** Called with the name of each step that only emits an event. */
+  readonly onEmit?: (name: string) => void;
   /** Called before each pass through the handler. */
   onPass?(replay: Replay, steps: DurableSteps): void;
 }
@@ -295,11 +297,15 @@ export class DurableAttempt {
       isNewChildOutcome: async () => children?.isNewOutcome(this.#loadedAt),
     });
     const work = <T>(run: (call: Call) => Promise<T>) => replay.expose(replay.track('work', run));
+    const emitStep = (name: string, run: unknown) => {
+      this.#hooks?.onEmit?.(name);
+      return members.step(name as never, run as never);
+    };
     const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
       step: (name, run, options) => work((call) => steps.run(call, { name, run, options })),
       submit: (handler, payload, options) => work((call) => openChildren().submit(call, { handler, payload, options })),
       all: (items) => replay.expose(openChildren().all(items)),
-      emit: (...args) => emitInStep(this.#attempt, members.step as never, args as unknown as EmitArguments),
+      emit: (...args) => emitInStep(this.#attempt, emitStep, args as unknown as EmitArguments),
       race: (items: readonly unknown[]) => {
         replay.hasRaced = true;
         if (Array.isArray(items) && items.length > 0) return CallPromise.raceAll(items);

@@ -2,35 +2,23 @@ import { createHash } from 'node:crypto';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { findMalformedTag, STORED_FORMS } from '@reeve/base/values';
-import { findFinalFailure } from '@reeve/run-log';
-import { durableHandler } from '@reeve/sdk/handlers';
-import { estimateJsonSize, type JournalEntry, toUnreadableChange } from '@reeve/tasks';
-import { PAYLOAD_ENTRY, parseChildEntryName, REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
+import { estimateJsonSize, toUnreadableChange } from '@reeve/tasks';
+import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
 import { type AttemptResult, failed, toFailure, toSuspension } from '../attempt/attempt-result.ts';
 import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
-import { RESERVED_PREFIX } from '../durable/arguments.ts';
+import { createPace } from '../durable/durable-attempt.ts';
 import { handBack } from '../durable/hand-back.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
 import type { Replay } from '../durable/replay.ts';
-import { StepExecution } from '../durable/step-execution.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
-import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
+import { runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
 import { writeToWorkerLog } from '../handler/task-logger.ts';
 import { serveRequest } from '../pool/serve-request.ts';
-import {
-  type CallAnswer,
-  type ExchangeAnswer,
-  type ExchangeHost,
-  type ExchangeReport,
-  START_CALL,
-} from './exchange.ts';
-import { HostedPace } from './hosted-pace.ts';
-import { ProxyHandler } from './proxy-handler.ts';
-import { RemoteTries, toTryId } from './remote-tries.ts';
+import type { ExchangeAnswer, ExchangeHost, ExchangeReport } from './exchange.ts';
+import { RemoteHandler } from './remote-handler.ts';
+import { toTryId } from './remote-tries.ts';
 
-/** Larger outcomes are not sent ahead, and cost a poll each. */
-const RECORDED_BYTES_MAX = 1024 * 1024;
 /** What one attempt may load and receive. */
 const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;
 /** What the engine keeps for each call, beside its values. */
@@ -61,13 +49,10 @@ export class HostedAttempt implements ExchangeHost {
   bytes = 0;
   readonly #options: HostedAttemptOptions;
   readonly #attempt: RunningAttempt;
-  readonly #tries: RemoteTries;
-  readonly #proxy: ProxyHandler;
+  readonly #remote: RemoteHandler;
   readonly #loaded = deferred<void>();
   /** The ids of permits as the worker session knows them, by the engine's. */
   readonly #permits = new Map<number, number>();
-  #replay: Replay | undefined;
-  #start: CallAnswer | undefined;
   #graceTimer: NodeJS.Timeout | undefined;
   #isTakenOver = false;
   #isClosed = false;
@@ -79,7 +64,10 @@ export class HostedAttempt implements ExchangeHost {
       ...options.requests,
       journal: (_, request) => this.#ask(request),
       child: (_, request) =>
-        options.requests.child(spec, request.do === 'submit' ? { ...request, trace: this.#proxy.trace } : request),
+        options.requests.child(
+          spec,
+          request.do === 'submit' ? { ...request, trace: this.#remote.proxy.trace } : request,
+        ),
     };
     const attempt: RunningAttempt = new RunningAttempt(toRunMessage(spec, 0), {
       graceMs,
@@ -91,33 +79,21 @@ export class HostedAttempt implements ExchangeHost {
       onAbandon: () => {},
     });
     this.#attempt = attempt;
-    this.#tries = new RemoteTries(onChange);
-    // Fail the replay, not the pass that runs the undos. The replay repeats the misuse that failed the task, and the
-    // worker's report of it may arrive after the undos have begun.
-    const onMisuse = (error: Error) => (this.#replay?.undoesFor ?? this.#replay)?.fail(error);
-    const pace = new HostedPace(attempt.journal);
-    this.#proxy = new ProxyHandler({
+    this.#remote = new RemoteHandler({
       attempt,
-      tries: this.#tries,
-      onAnswer: onChange,
-      onMisuse,
+      pace: createPace(attempt.journal),
+      onChange,
+      onStart: (replay) => this.#onStart(replay),
       onUnreadable: (subject, reader) => this.#handBack(toUnreadableChange(subject), reader),
-      onGivenUp: () => StepExecution.findCaller(this.#replay as Replay)?.discard(),
       onAdopt: () => this.#continueTimeout(),
-      takeOverTimeout: () => StepExecution.findCaller(this.#replay as Replay)?.takeOverTimeout(),
-      onUndoable: () => StepExecution.findCaller(this.#replay as Replay)?.extendGrace(UNDOABLE_GRACE_MS),
-      awaitHandler: (arrived) => pace.awaitHandler(this.#replay?.undoesFor ?? (this.#replay as Replay), arrived),
+      takeOverTimeout: () => this.#remote.step?.takeOverTimeout(),
+      onUndoable: () => this.#remote.step?.extendGrace(UNDOABLE_GRACE_MS),
     });
     attempt.onAbort = (error) => {
       this.#graceTimer = setTimeout(() => attempt.end(toFailure(error)), graceMs);
     };
-    const proxy = durableHandler({ run: (_: unknown, context) => this.#proxy.run(context) });
     const timeoutLeftMs = Math.min(spec.timeoutMs, Math.max(CATCH_UP_MS, this.#timeoutLeftMs));
-    const replayHooks = { timeoutLeftMs, pace, onPass: (replay: Replay) => this.#onPass(replay) };
-    runHandler(
-      attempt,
-      new Map([[attempt.handler, Object.assign(proxy, { replayHooks }) as unknown as HostedHandler]]),
-    );
+    runHandler(attempt, new Map([[attempt.handler, this.#remote.toHandler({ timeoutLeftMs })]]));
     void Promise.resolve(attempt.result()).then((result) => this.#onEnd(result));
   }
 
@@ -126,13 +102,13 @@ export class HostedAttempt implements ExchangeHost {
     return this.#loaded.promise;
   }
 
-  receive({ calls, tries, hung }: ExchangeReport): boolean {
+  receive(report: ExchangeReport): boolean {
+    const { calls, tries, hung } = report;
     if (this.#attempt.ended) return false;
-    const { received } = this.#proxy;
-    const repeats = tries.map((report) => this.#tries.receive(report));
-    for (const call of calls) this.#proxy.add(call);
+    const { received } = this.#remote.proxy;
+    const repeats = this.#remote.receive(report);
     const added = [
-      ...calls.filter(({ id }) => id > received && id <= this.#proxy.received),
+      ...calls.filter(({ id }) => id > received && id <= this.#remote.proxy.received),
       ...tries.filter(({ writes, end }, at) => !repeats[at] && (writes.length > 0 || end !== undefined)),
     ];
     this.#count(added);
@@ -144,23 +120,21 @@ export class HostedAttempt implements ExchangeHost {
     return repeats.includes(true) || calls.some(({ id }) => id <= received);
   }
 
-  answer({ calls, waiting, tries: reported, hung }: ExchangeReport): ExchangeAnswer | undefined {
+  answer(report: ExchangeReport): ExchangeAnswer | undefined {
+    const { calls, waiting, hung } = report;
     if (this.#attempt.ended || hung) return undefined;
-    const { received, lastAnswer } = this.#proxy;
+    const { received } = this.#remote.proxy;
     if ((calls.at(-1)?.id ?? 0) > received || waiting.some((id) => id > received)) {
       if (received === 0) this.#noteTakeOver();
       return { resend: true };
     }
-    const answers = [this.#start, lastAnswer].flatMap((answer) =>
-      answer && waiting.includes(answer.id) ? answer : [],
-    );
-    const tries = this.#tries.listRequests(reported);
-    return answers.length + tries.length === 0 ? undefined : { answers, tries };
+    return this.#remote.answer(report);
   }
 
   /** Suspends the task before its next step. A step that has begun under another console is recorded first. */
   handOver(): void {
-    if (!this.#tries.listUnrequested().some(({ id, name }) => id === this.#findNextTry(name))) this.#attempt.handOver();
+    if (!this.#remote.tries.listUnrequested().some(({ id, name }) => id === this.#findNextTry(name)))
+      this.#attempt.handOver();
   }
 
   #noteTakeOver(): void {
@@ -174,13 +148,13 @@ export class HostedAttempt implements ExchangeHost {
     // Hand over first. Otherwise stopping a replay that collects `undo` functions would start those undos on the hung
     // worker.
     this.#attempt.handOver();
-    this.#replay?.stop();
-    this.#tries.giveUp();
+    this.#remote.replay?.stop();
+    this.#remote.tries.giveUp();
   }
 
   /** Returns undefined if the step has its outcome. */
   #findNextTry(name: string): string | undefined {
-    const { state = 'pending', failures = 0 } = this.#replay?.entries.find(name) ?? {};
+    const { state = 'pending', failures = 0 } = this.#remote.replay?.entries.find(name) ?? {};
     return state === 'pending' ? toTryId(name, failures + 1) : undefined;
   }
 
@@ -213,7 +187,7 @@ export class HostedAttempt implements ExchangeHost {
     // Wait for the journal: after a move between consoles, the worker's calls may arrive before it is loaded.
     void this.loaded
       .then(async () => {
-        const replay = this.#replay;
+        const replay = this.#remote.replay;
         if (replay === undefined) return;
         if (replay.undoesFor === undefined) return replay.leaveToOtherCode(change);
         if (reader === 'handler') return;
@@ -226,18 +200,10 @@ export class HostedAttempt implements ExchangeHost {
       .catch((error: unknown) => this.#attempt.endWithThrown(error));
   }
 
-  /**
-   * Builds the answer to `START_CALL` for the first pass only. A second pass runs undos, and does not start the handler
-   * again.
-   */
-  #onPass(replay: Replay): void {
-    this.#replay = replay;
-    if (this.#start !== undefined || this.#isClosed) return;
-    this.#count(replay.entries.all);
-    const undoing = findFinalFailure(replay.entries.all) && { isUndoing: true };
-    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...describeStart(replay), ...undoing } };
+  #onStart({ entries }: Replay): void {
+    if (this.#isClosed) return;
+    this.#count(entries.all);
     this.#loaded.resolve();
-    this.#options.onChange();
   }
 
   #count(values: readonly unknown[]): void {
@@ -261,38 +227,6 @@ export class HostedAttempt implements ExchangeHost {
     const granted = requests.journal(spec, { ...request, id });
     // A try that the worker has already begun was admitted by the previous console. Waiting for the permit again could
     // suspend the task and lose the try's result.
-    return this.#tries.isBegun(tryId) ? Promise.resolve({ kind: 'done' }) : granted;
+    return this.#remote.tries.isBegun(tryId) ? Promise.resolve({ kind: 'done' }) : granted;
   }
-}
-
-/** Release 1.3 has recorded the `changes` that a Python worker made to the payload, which only that worker interprets. */
-function describeStart({ entries }: Replay): { hasBegun: boolean; payload?: { changes: unknown } } {
-  const accepted = entries.find(PAYLOAD_ENTRY)?.value as { readonly changes?: unknown } | undefined;
-  if (accepted !== undefined) return { hasBegun: true, payload: { changes: accepted.changes } };
-  const isWork = (name: string) => !name.startsWith(RESERVED_PREFIX) || parseChildEntryName(name) !== undefined;
-  return { hasBegun: entries.all.some(({ name }) => isWork(name)) };
-}
-
-/** The outcomes that any replay receives unchanged, so that the worker need not wait for them. */
-function listRecorded({ entries }: Replay) {
-  let room = RECORDED_BYTES_MAX;
-  const omitted: string[] = [];
-  const toRecorded = ({ name, kind, value, signal }: JournalEntry) => {
-    const recorded = {
-      name,
-      kind,
-      value: signal === undefined ? value : { name: signal.name, payload: signal.payload },
-    };
-    const bytes = estimateJsonSize(recorded, RECORDED_BYTES_MAX);
-    if (bytes > room) {
-      omitted.push(name);
-      return [];
-    }
-    room -= bytes;
-    return [recorded];
-  };
-  const recorded = entries.all
-    .filter((entry) => entry.state === 'succeeded' && !entry.name.startsWith('reeve:'))
-    .flatMap(toRecorded);
-  return { recorded, omitted };
 }

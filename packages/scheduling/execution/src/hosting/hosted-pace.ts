@@ -1,6 +1,4 @@
 import { onAbort } from '@reeve/base/signals';
-import { createPace } from '../durable/durable-attempt.ts';
-import type { Journal } from '../durable/journal.ts';
 import type { Pace, Replay } from '../durable/replay.ts';
 
 /**
@@ -12,8 +10,8 @@ export class HostedPace implements Pace {
   /** Present while the handler is between two calls. */
   #held: (() => void)[] | undefined;
 
-  constructor(journal: Journal) {
-    this.#pace = createPace(journal);
+  constructor(pace: Pace) {
+    this.#pace = pace;
   }
 
   readonly afterMicrotasks = (callback: () => void): void => {
@@ -21,6 +19,9 @@ export class HostedPace implements Pace {
   };
 
   readonly pause: Pace['pause'] = (ms, signal) => this.#pace.pause(ms, signal);
+
+  readonly runStep: NonNullable<Pace['runStep']> = (step, run) =>
+    this.#pace.runStep === undefined ? run() : this.#pace.runStep(step, run);
 
   /** Resolves like `arrived`. A cancelled handler that hangs holds up its pass for at most one grace period. */
   async awaitHandler(replay: Replay, arrived: Promise<void>): Promise<void> {

@@ -23,10 +23,11 @@ export interface ProxyHandlerOptions {
   /** Leaves the task to other code, because the handler or an undo cannot read a recorded value. */
   readonly onUnreadable: (subject: string, reader: 'handler' | 'undo') => void;
   /** Called inside a step whose function has been running since another console began it. */
-  readonly onAdopt: () => void;
-  readonly takeOverTimeout: () => StepTimeout | undefined;
+  readonly onAdopt?: () => void;
+  /** Without it, the engine enforces the timeouts of steps. */
+  readonly takeOverTimeout?: () => StepTimeout | undefined;
   /** Called inside a step that has an undo. */
-  readonly onUndoable: () => void;
+  readonly onUndoable?: () => void;
   /** Surrounds the wait for the handler's next call. */
   readonly awaitHandler: (arrived: Promise<void>) => Promise<void>;
   /** Called inside a step whose try the worker has given up. */
@@ -178,7 +179,7 @@ export class ProxyHandler {
   /** A separate method, so that the closure, which the engine keeps, does not keep the whole call in memory. */
   #toFunction(call: number, { hasUndo }: { readonly hasUndo: boolean }) {
     return (step: StepContext) => {
-      if (hasUndo) this.#options.onUndoable();
+      if (hasUndo) this.#options.onUndoable?.();
       return this.#runTry({ call }, step);
     };
   }
@@ -192,7 +193,7 @@ export class ProxyHandler {
   async #runTry(subject: Pick<TryRequest, 'call' | 'undo'>, step: StepContext): Promise<unknown> {
     const { attempt, tries, onAdopt, onGivenUp, onUnreadable, takeOverTimeout } = this.#options;
     const name = attempt.durableScope?.findStep()?.name ?? '';
-    if (tries.isRunning(toTryId(name, step.attempt))) onAdopt();
+    if (tries.isRunning(toTryId(name, step.attempt))) onAdopt?.();
     let isAnnounced = attempt.streams !== undefined;
     const onWrite = (write: Write) => {
       // Mark the start of the step in the stream, which voids the chunks of its earlier tries. A first attempt normally
@@ -201,7 +202,7 @@ export class ProxyHandler {
       isAnnounced ||= write.stream !== undefined;
       this.#write(write);
     };
-    const end = await tries.run({ ...subject, name, step, timeout: takeOverTimeout(), onWrite });
+    const end = await tries.run({ ...subject, name, step, timeout: takeOverTimeout?.(), onWrite });
     if (end === undefined) return onGivenUp();
     if (step.signal.aborted && end.result !== undefined) return end.result;
     if (end.cannotRead === undefined) return this.#end(end);

@@ -1,8 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Deferred, deferred, unreachable } from '@reeve/base';
-import { withTimeout } from '@reeve/base/async';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
+import type { ValueCodec } from '@reeve/base/values';
 import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
 import type { ChildRequest } from '@reeve/sdk/in-handler';
 import type { AttemptResult, JournalEntry, RetryPolicy, TaskError } from '@reeve/tasks';
@@ -30,15 +31,32 @@ const CANCELLED = AbortSignal.abort();
 const NOT_CANCELLED = new AbortController().signal;
 const STOPPED = { kind: 'failed', facts: { code: 'aborted' }, message: 'The release check has ended' } as const;
 
-/** How long a step may still run once something is held. It may be awaiting that call, which nothing reports. */
-const STEP_AFTER_HOLD_MS = 30_000;
+/** How long a step may run beside a held call or an open wait. It may be awaiting that, which nothing reports. */
+const STUCK_STEP_MS = 30_000;
+/** That time is counted in ticks, so that a pause in a debugger does not use it up. */
+const TICK_MS = 1_000;
 const UNFINISHED: TaskError = { code: 'aborted', message: 'The replay stopped before the step had finished.' };
 
-/** The step whose function is calling. */
-const runningStep = new AsyncLocalStorage<{ readonly name: string; readonly blocked: Deferred<void> }>();
+/** Resolved when the step whose function is calling makes a call that is held. */
+const stepBlocked = new AsyncLocalStorage<Deferred<void>>();
+
+/** A handler in another process. It has one call open at a time, so no step of it awaits another call. */
+export interface RemoteCode extends Pick<HostedHandler, 'defaults'> {
+  readonly isDurable: boolean;
+  readonly codec: ValueCodec;
+  /** Starts it, and returns the handler that stands for it. */
+  attach(host: DryHost): HostedHandler;
+}
+
+export interface DryHost {
+  readonly attempt: RunningAttempt;
+  readonly pace: Pace;
+  /** Keeps the run from settling until the handler has made its next call. */
+  readonly onAwait: (arrived: Promise<void>) => void;
+}
 
 export interface DryRunOptions {
-  readonly handler: HostedHandler;
+  readonly handler: HostedHandler | RemoteCode;
   readonly message: RunMessage;
   readonly journal: CheckedJournal;
   readonly retry: RetryPolicy;
@@ -71,7 +89,7 @@ export class DryRun {
   readonly #newCalls = new Map<string, NewCall>();
   readonly #pauses = new Set<() => void>();
   readonly #stopped = deferred();
-  readonly #firstHold = deferred();
+  readonly #emits = new Set<string>();
   /** The reads and short waits in flight, after which the engine continues. */
   readonly #pending = new Set<Promise<unknown>>();
   #recorded: readonly RecordedCall[];
@@ -81,10 +99,11 @@ export class DryRun {
   #droppedSignal: ObservedReplay['droppedSignal'];
   #result: AttemptResult | undefined;
   #progress: Deferred<void> | undefined;
+  #openWaits = 0;
   #isStopped = false;
 
   constructor(options: DryRunOptions) {
-    const { message, journal, readChild } = options;
+    const { handler, message, journal, readChild } = options;
     this.#options = options;
     this.#recorded = journal.calls;
     this.#recordedIds = new Set(journal.calls.map(({ id }) => id));
@@ -103,6 +122,7 @@ export class DryRun {
       // Never abandon a step: the dry run holds new steps until it stops, even past their timeout.
       graceMs: Number.POSITIVE_INFINITY,
       isIsolated: true,
+      ...('attach' in handler && { codec: handler.codec }),
       send: (sent) => void this.#serve(sent),
       writeWorkerLog: () => {},
       onAbandon: () => {},
@@ -111,13 +131,20 @@ export class DryRun {
 
   start(): void {
     const attempt = this.#attempt;
+    const [given, pace] = [this.#options.handler, this.#createPace()];
+    const onAwait = (arrived: Promise<void>) => void this.#track(arrived);
+    const handler = 'attach' in given ? given.attach({ attempt, pace, onAwait }) : given;
     const replayHooks: ReplayHooks = {
       openJournal: () => this.#openJournal(),
-      pace: this.#createPace(),
+      pace: handler.replayHooks?.pace ?? pace,
       onCall: (id) => this.#onCall(id),
-      onPass: (pass, steps) => this.#onPass(pass, steps),
+      onEmit: (name) => this.#emits.add(name),
+      onPass: (pass, steps) => {
+        this.#onPass(pass, steps);
+        handler.replayHooks?.onPass?.(pass, steps);
+      },
     };
-    const handlers = new Map([[attempt.handler, { ...this.#options.handler, onFailure: undefined, replayHooks }]]);
+    const handlers = new Map([[attempt.handler, { ...handler, onFailure: undefined, replayHooks }]]);
     void Promise.resolve(attempt.result()).then((result) => {
       this.#result = result;
       this.ending ??= result;
@@ -229,21 +256,29 @@ export class DryRun {
   /** Everything that the run leaves unanswered passes here, so that `settle` waits for no step that depends on it. */
   #hold(call: Pick<NewCall, 'kind' | 'name'>): void {
     this.held ??= call;
-    this.#firstHold.resolve();
-    runningStep.getStore()?.blocked.resolve();
+    stepBlocked.getStore()?.resolve();
   }
 
   #runStep(name: string, run: () => unknown): Promise<unknown> {
     this.ran.set(name, { name });
     const blocked = deferred();
-    const running = runningStep.run({ name, blocked }, async () => run());
+    const running = stepBlocked.run(blocked, async () => run());
     const ended = Promise.allSettled([running]).then(() => 'ended');
-    const late = this.#firstHold.promise.then(() => withTimeout(ended, STEP_AFTER_HOLD_MS));
-    const waiting = Promise.race([ended, blocked.promise, late]).then((end) => {
-      if (end !== 'ended' && this.ran.has(name)) this.ran.set(name, { name, error: UNFINISHED });
+    const waiting = this.#awaitUnlessStuck(Promise.race([ended, blocked.promise])).then((end) => {
+      if (end !== 'ended') this.ran.set(name, { name, error: UNFINISHED });
     });
     void this.#track(waiting);
     return running;
+  }
+
+  async #awaitUnlessStuck<T>(step: Promise<T>): Promise<T | undefined> {
+    if ('attach' in this.#options.handler) return step;
+    for (let stuckMs = 0; stuckMs < STUCK_STEP_MS;) {
+      const end = await withTimeout(step, TICK_MS);
+      if (end !== TIMED_OUT) return end;
+      stuckMs = this.held !== undefined || this.#openWaits > 0 ? stuckMs + TICK_MS : 0;
+    }
+    return undefined;
   }
 
   #createPace(): Pace {
@@ -262,8 +297,10 @@ export class DryRun {
         }),
       runStep: async ({ name }, run) => {
         this.#onNewCall({ kind: 'step', name });
-        if (this.#options.runsSteps === true && !name.startsWith(toUndoName(''))) return this.#runStep(name, run);
-        this.#hold({ kind: 'step', name });
+        if (this.#emits.has(name)) this.#hold({ kind: 'change', name: 'emit' });
+        else if (this.#options.runsSteps !== true || name.startsWith(toUndoName('')))
+          this.#hold({ kind: 'step', name });
+        else return this.#runStep(name, run);
         this.#notify();
         await this.#stopped.promise;
         // Ends the held step with a misuse error, because that never runs the handler's `catch` blocks.
@@ -300,7 +337,10 @@ export class DryRun {
       findSignalTime: async () => undefined,
       wait: ({ until = Number.POSITIVE_INFINITY }, signal) => {
         if (until <= now || signal?.aborted === true) return this.#track(nextTurn());
-        return new Promise((resolve) => signal && onAbort(signal, resolve));
+        this.#openWaits += 1;
+        return new Promise<void>((resolve) => signal && onAbort(signal, resolve)).then(() => {
+          this.#openWaits -= 1;
+        });
       },
       suspend: (wake) => {
         this.ending ??= toSuspension(wake);
@@ -347,9 +387,6 @@ export class DryRun {
   }
 
   #holdRequest(request: ChildRequest): void {
-    const step = runningStep.getStore();
-    // The step of an emit does nothing else, so it has not run.
-    if (request.do === 'emit' && step !== undefined) this.ran.delete(step.name);
     this.#hold(
       request.do === 'finished' ? { kind: 'result', name: request.taskId } : { kind: 'change', name: request.do },
     );

@@ -42,12 +42,6 @@ export async function readReplaySource(
   const { journal, ...stored } = (await readLive(options)) ?? (await readFromHistory(options));
   if (stored.spec.work.kind !== 'handler' || isWorkflow(stored.spec))
     throw refuse(stored, 'it is a command or a workflow', 'Replay the task of one of its steps, if it has any.');
-  if (journal?.record.isHosted === true)
-    throw refuse(
-      stored,
-      'its handler is in another language',
-      'Only JavaScript and TypeScript handlers can be replayed.',
-    );
   const task = await loadValues({ ...stored, journal: journal && cutJournal(journal, from) }, { blobs, keys, signal });
   if (from !== undefined && !journal?.entries.some(({ name }) => name === from))
     throw refuse(stored, `it has no recorded step ${quoteValue(from)}`, 'List its steps with "reeve tasks get".');

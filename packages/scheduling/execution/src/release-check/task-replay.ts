@@ -4,25 +4,27 @@ import { applyHandlerDefaults, FALLBACK_HANDLER } from '@reeve/tasks';
 import type { HostedHandler } from '../handler/run-handler.ts';
 import { collectRunOptions } from '../handler/run-options.ts';
 import type { CheckedJournal, CheckedTask, ReadChild } from './checked-task.ts';
-import { DryRun } from './dry-run.ts';
+import { DryRun, type RemoteCode } from './dry-run.ts';
 import { describeCall, judgeReplay } from './judge-replay.ts';
 import type { ReplayReport } from './release-report.ts';
 import { toHandlerWork, toRunMessage } from './task-checker.ts';
 import { SEVERITIES } from './verdict.ts';
+
+export { type DeclaredHandler, type FromCode, toRemoteCode } from './remote-code.ts';
 
 /** As long as a worker waits for a branch that is busy outside steps. */
 const BRANCH_MS = 2_000;
 const MIDDLEWARE_MS_MAX = 1_000;
 
 export interface TaskReplayOptions {
-  readonly handlers: ReadonlyMap<string, HostedHandler>;
+  readonly handlers: ReadonlyMap<string, HostedHandler | RemoteCode>;
   readonly readChild: ReadChild;
   /** Whether the steps without a record run, and a plain handler, which has no records. */
   readonly runsSteps: boolean;
   readonly onOutput: (text: string) => void;
 }
 
-/** Runs one task from its records, in the process that has loaded the code. Nothing times out, so that a debugger can pause it. */
+/** Runs one task from its records. Nothing times out, so that a debugger can pause it. */
 export async function replayTask(
   task: CheckedTask,
   { handlers, ...options }: TaskReplayOptions,
@@ -32,7 +34,8 @@ export async function replayTask(
   const used = handlers.has(name) ? name : FALLBACK_HANDLER;
   const handler = handlers.get(used);
   if (handler === undefined) throw invalid(`The files have no handler ${quoteValue(name)}.`);
-  const isDurable = collectRunOptions(handlers)[used]?.durable === true;
+  const isDurable =
+    'attach' in handler ? handler.isDurable : collectRunOptions(new Map([[used, handler]]))[used]?.durable === true;
   if (!isDurable && task.journal !== undefined) throw invalid(`The handler ${quoteValue(name)} is no longer durable.`);
   const known = { taskId, handler: name, replayed: 0, ran: [] };
   if (!isDurable && !options.runsSteps) return { ...known, end: 'stopped', before: 'handler' };

@@ -2,26 +2,13 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
-import { CodedError } from '@reeve/base';
-import { type ReplaySourceOptions, readReplaySource } from '@reeve/execution/release-check';
 import type { ReplayReport } from '@reeve/execution/release-report';
 import type { FromReplay, ToReplay } from '../protocol/check-messages.ts';
+import { ReplayError, type ReplayRequest, toEndedError } from './replay-request.ts';
 
-/** The files cannot be loaded, or cannot run the task. */
-class ReplayError extends CodedError<{ readonly code: 'handlers_unusable' }> {}
-
-export interface RunReplayOptions extends ReplaySourceOptions {
-  readonly handlers: readonly string[];
-  readonly runsSteps: boolean;
-  /** The address at which the process waits for a debugger. */
-  readonly inspect?: string | undefined;
-  readonly env: NodeJS.ProcessEnv;
-}
-
-/** Runs one task from its records in a child process, whose output goes to standard error. */
-export async function replayInProcess(options: RunReplayOptions): Promise<ReplayReport> {
-  const { handlers, runsSteps, inspect, env, signal } = options;
-  const { task, readChild } = await readReplaySource(options);
+/** Runs the engine and the handler in a child process. */
+export async function replayInNode(request: ReplayRequest): Promise<ReplayReport> {
+  const { task, readChild, handlers, runsSteps, inspect, env, signal } = request;
   const child = fork(createRequire(import.meta.url).resolve('#runner/replay-main'), {
     execArgv: ['--enable-source-maps', ...(inspect === undefined ? [] : [`--inspect-wait=${inspect}`])],
     env,
@@ -39,7 +26,6 @@ export async function replayInProcess(options: RunReplayOptions): Promise<Replay
   send({ kind: 'replay', modules: handlers.map((file) => resolve(file)), task, runsSteps });
   const [code, killedBy] = await once(child, 'close');
   if (end?.kind === 'report') return end.report;
-  const message =
-    end?.kind === 'unloadable' ? end.message : `The handler's process ended (${killedBy ?? `exit code ${code}`}).`;
-  throw new ReplayError({ code: 'handlers_unusable' }, message);
+  if (end?.kind === 'unloadable') throw new ReplayError({ code: 'handlers_unusable' }, end.message);
+  throw toEndedError({ code, killedBy });
 }

@@ -1,9 +1,21 @@
 import { messageOf } from '@reeve/base';
-import { type AttemptResult, clipTaskError, toDeferral } from '@reeve/execution';
-import { reassignedResult } from '@reeve/execution/remote';
 import { RetryAfter } from '@reeve/sdk/handlers';
 import { DEFERRAL_MS_MAX } from '@reeve/tasks';
-import type { ReportedFinished } from './turn-schemas.ts';
+import { type AttemptResult, type Failure, toDeferral } from '../attempt/attempt-result.ts';
+import { clipTaskError } from '../attempt/task-error.ts';
+import { reassignedResult } from '../remote/remote-pool.ts';
+import type { FunctionEnd } from './exchange.ts';
+
+/** How a plain handler has ended, as an HTTP worker reports it. */
+export interface ReportedResult
+  extends Pick<FunctionEnd, 'result' | 'again' | 'tryAfterMs' | 'retryAfter' | 'holdKey'> {
+  readonly error?:
+    | (Omit<Parameters<typeof clipTaskError>[0], 'code'> & { readonly code?: string | undefined })
+    | undefined;
+  readonly returned?: boolean | undefined;
+  readonly half?: Failure['half'];
+  readonly itemError?: Failure['isItemError'];
+}
 
 /** Error codes that only Reeve itself may set. */
 const RESERVED_CODES: ReadonlySet<string> = new Set([
@@ -15,11 +27,11 @@ const RESERVED_CODES: ReadonlySet<string> = new Set([
   'suspended',
 ]);
 
-const NO_REASON: NonNullable<ReportedFinished['error']> = { message: 'The handler asked to run again later' };
+const NO_REASON: NonNullable<ReportedResult['error']> = { message: 'The handler asked to run again later' };
 
 /** Converts the result that a worker reports. */
 export function parseReportedResult(
-  { result, error: reported, again, tryAfterMs, retryAfter, holdKey, returned, half, itemError }: ReportedFinished,
+  { result, error: reported, again, tryAfterMs, retryAfter, holdKey, returned, half, itemError }: ReportedResult,
   startedAt: number,
 ): AttemptResult {
   if (returned === true) return reassignedResult(startedAt);

@@ -65,6 +65,7 @@ async def order(ledger: str, context: DurableContext) -> str:
     receipt = await context.step(name, charge, undo=lambda _: note(ledger, "refund"))
     await context.sleep("pause", "10ms")
     approval = await context.wait_for_signal("approve")
+    await context.race([context.wait_for_signal("recall"), context.sleep("hold", "10ms")])
     box = await (await context.submit(pack, ledger, child_key="pack")).result()
     if CHANGE == "fixed":
         breakpoint()

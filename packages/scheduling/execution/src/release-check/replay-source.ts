@@ -1,10 +1,11 @@
 import type { ClientTls, Coordination } from '@reeve/client';
+import { findFinalFailure } from '@reeve/run-log';
 import { decryptRecord, openKeyring } from '@reeve/sdk/encryption';
 import { quoteValue, ReeveError } from '@reeve/sdk/in-handler';
 import { BlobClient } from '@reeve/task-store';
 import { isWorkflow, type Layout, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import { isInterrupted } from '../durable/durable-waits.ts';
-import type { CheckedJournal, CheckedTask, ReadChild } from './checked-task.ts';
+import type { CheckedJournal, CheckedTask, ChildState, ReadChild } from './checked-task.ts';
 import { ChildReader } from './child-reader.ts';
 import { cutJournal } from './cut-journal.ts';
 import { loadValues } from './load-values.ts';
@@ -42,9 +43,6 @@ export async function readReplaySource(
   const { journal, ...stored } = (await readLive(options)) ?? (await readFromHistory(options));
   if (stored.spec.work.kind !== 'handler' || isWorkflow(stored.spec))
     throw refuse(stored, 'it is a command or a workflow', 'Replay the task of one of its steps, if it has any.');
-  const task = await loadValues({ ...stored, journal: journal && cutJournal(journal, from) }, { blobs, keys, signal });
-  if (from !== undefined && !journal?.entries.some(({ name }) => name === from))
-    throw refuse(stored, `it has no recorded step ${quoteValue(from)}`, 'List its steps with "reeve tasks get".');
   const children = new ChildReader({ client, layout, blobs, keys });
   const readArchivedChild: ReadChild = async (taskId) => {
     const run = await readArchived(taskId);
@@ -58,7 +56,17 @@ export async function readReplaySource(
     if (live.kind !== 'missing') return live;
     return readArchivedChild(taskId).catch((error: Error) => ({ kind: 'unreadable', reason: error.message }));
   };
-  return { task, readChild };
+  if (from !== undefined && !journal?.entries.some(({ name }) => name === from))
+    throw refuse(stored, `it has no recorded step ${quoteValue(from)}`, 'List its steps with "reeve tasks get".');
+  const isCancelled = journal?.isCancelled === true && wasCancelled(journal, await readChild(stored.taskId));
+  const cut = journal && cutJournal({ ...journal, isCancelled }, from);
+  return { task: await loadValues({ ...stored, journal: cut }, { blobs, keys, signal }), readChild };
+}
+
+/** A final error and a limit interrupt the open calls too, and leave the same records. */
+function wasCancelled({ entries }: CheckedJournal, task: ChildState): boolean {
+  const outcome = task.kind === 'found' ? task.status?.outcome : undefined;
+  return (outcome ?? findFinalFailure(entries)?.error.code ?? 'cancelled') === 'cancelled';
 }
 
 async function readLive({ client, layout, taskId }: ReplaySourceOptions): Promise<CheckedTask | undefined> {

@@ -139,3 +139,9 @@ export function toAbortReason(error: TaskError): DOMException {
 export function timeoutError(timeoutMs: number): TaskError {
   return { code: 'timed_out', message: `The attempt exceeded its timeout of ${timeoutMs} ms` };
 }
+
+/** A result that reassigns the task without using up a retry. */
+export function reassignedResult(startedAt: number): AttemptResult {
+  const error = { code: 'worker_stopped', message: 'The worker was stopped' };
+  return { kind: 'failed', error, retry: 'reassign', startedAt };
+}

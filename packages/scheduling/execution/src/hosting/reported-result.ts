@@ -1,9 +1,8 @@
 import { messageOf } from '@reeve/base';
 import { RetryAfter } from '@reeve/sdk/handlers';
 import { DEFERRAL_MS_MAX } from '@reeve/tasks';
-import { type AttemptResult, type Failure, toDeferral } from '../attempt/attempt-result.ts';
+import { type AttemptResult, type Failure, reassignedResult, toDeferral } from '../attempt/attempt-result.ts';
 import { clipTaskError } from '../attempt/task-error.ts';
-import { reassignedResult } from '../remote/remote-pool.ts';
 import type { FunctionEnd } from './exchange.ts';
 
 /** How a plain handler has ended, as an HTTP worker reports it. */

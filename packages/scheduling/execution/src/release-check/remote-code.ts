@@ -11,7 +11,7 @@ import { RemoteHandler } from '../hosting/remote-handler.ts';
 import { parseReportedResult, type ReportedResult } from '../hosting/reported-result.ts';
 import type { DryHost, RemoteCode } from './dry-run.ts';
 
-export type ToCode = { readonly task: object } | { readonly answer: ExchangeAnswer };
+type ToCode = { readonly task: object } | { readonly answer: ExchangeAnswer };
 
 /** Only a plain handler sends `end`. */
 export type FromCode =

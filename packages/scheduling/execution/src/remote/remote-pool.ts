@@ -1,6 +1,12 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { TaskError } from '@reeve/tasks';
-import { type AttemptResult, abortError, notDurableFailure, timeoutError } from '../attempt/attempt-result.ts';
+import {
+  type AttemptResult,
+  abortError,
+  notDurableFailure,
+  reassignedResult,
+  timeoutError,
+} from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import type { RunOptionsByHandler } from '../handler/run-options.ts';
@@ -303,10 +309,4 @@ export class RemotePool implements WorkerPool {
     if (this.#delivered.size + this.#waiting.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
     this.#options.onChange();
   }
-}
-
-/** A result that reassigns the task without using up a retry. */
-export function reassignedResult(startedAt: number): AttemptResult {
-  const error = { code: 'worker_stopped', message: 'The worker was stopped' };
-  return { kind: 'failed', error, retry: 'reassign', startedAt };
 }

@@ -65,6 +65,7 @@ const ticks = z.object({
   pausedAt: z.number().exactOptional(),
   merged: count.exactOptional(),
   failures: count.exactOptional(),
+  manual: z.object({ runs: count, taskId }).exactOptional(),
 });
 
 /** Encodes a schedule canonically: equal schedules have equal bytes. */

@@ -105,4 +105,6 @@ export interface TickRecord {
   readonly merged?: number;
   /** The number of consecutive failures among the most recently finished tasks. */
   readonly failures?: number;
+  /** The tasks of "run now" and of backfills, which are no ticks: their number, and the last one submitted. */
+  readonly manual?: { readonly runs: number; readonly taskId: TaskId };
 }

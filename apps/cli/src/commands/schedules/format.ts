@@ -62,7 +62,10 @@ export function formatSchedule(schedule: ScheduleReport, style: Style): string {
     ['overlap', schedule.overlap],
     ['missed', formatMissed(schedule)],
     ['auto-pause', formatAutoPause(schedule)],
-    ['runs', `${count(counts.submitted, 'task')} submitted${formatSkipped(schedule)}`],
+    [
+      'runs',
+      `${count(counts.submitted, 'task')} submitted${formatSkipped(schedule)}${schedule.manualRuns ? `; ${count(schedule.manualRuns, 'manual run')}` : ''}`,
+    ],
     ['last', last === undefined ? undefined : describeLast(last, style)],
     ['next', next.length === 0 ? undefined : renderTicks(next, schedule, style)],
     [

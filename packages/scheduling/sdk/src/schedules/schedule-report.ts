@@ -11,6 +11,8 @@ export interface ScheduleReport extends Schedule {
   /** The outcomes of the latest ticks, newest first. */
   readonly recent: readonly TickOutcome[];
   readonly counts: TickCounts;
+  /** The number of tasks from `run()` and `backfill()`, if there are any. `counts` leaves them out. */
+  readonly manualRuns?: number;
   /** The state of its newest task, while that is retained. */
   readonly last?: TaskFate;
   /** With `times`, the number of runs that are left. */
@@ -62,6 +64,7 @@ export function buildReport(stored: StoredSchedule, { library, now, ticks, fates
     unfinished: record?.unfinished ?? [],
     recent: record?.recent ?? [],
     counts,
+    ...(record?.manual && { manualRuns: record.manual.runs }),
     ...(schedule.times !== undefined && { runsLeft }),
     ...(last && { last }),
     ...(warnings.length > 0 && { warnings }),
@@ -69,10 +72,10 @@ export function buildReport(stored: StoredSchedule, { library, now, ticks, fates
   };
 }
 
-function findNewestTask({ recent, unfinished }: TickRecord): TaskId | undefined {
+function findNewestTask({ recent, unfinished, manual }: TickRecord): TaskId | undefined {
   const submitted = recent.find(({ taskId }) => taskId !== undefined)?.taskId;
-  // Ids sort by time. Manual runs appear only in `unfinished`.
-  return [submitted, ...unfinished]
+  // Ids sort by time.
+  return [submitted, manual?.taskId, ...unfinished]
     .filter((taskId) => taskId !== undefined)
     .toSorted()
     .at(-1);

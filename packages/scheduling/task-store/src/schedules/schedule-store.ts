@@ -83,11 +83,14 @@ export class ScheduleStore {
   ): Promise<WriteResult | { readonly takenBy: TaskId }> {
     if (ticks === undefined) return 'changed_meanwhile';
     let { version } = ticks;
+    let runs = ticks.record.manual?.runs ?? 0;
     for (const some of splitIntoTransactions(await this.#missing(tasks))) {
       const first = await this.#planFirst(some[0] as NewTask);
       if ('takenBy' in first) return first;
       const last = some.slice(-lanes).map(({ taskId }) => taskId);
-      const data = encodeTicks({ ...ticks.record, unfinished: [...ticks.record.unfinished, ...last] });
+      runs += some.length;
+      const manual = { runs, taskId: (some.at(-1) as NewTask).taskId };
+      const data = encodeTicks({ ...ticks.record, manual, unfinished: [...ticks.record.unfinished, ...last] });
       const written = await this.#try([
         { op: 'setData', path: this.#paths.ticks(schedule.name), data, version },
         ...first,

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { BROWSER_ROUTES } from '../browsers/browser-routes.ts';
+import { listHeaders } from './idempotency/replay-change.ts';
 import type { ApiRoute, RouteDescription } from './route.ts';
 import { ROUTES } from './routes/index.ts';
 import { problemDetails, session, signInMethods } from './schemas/responses.ts';
@@ -99,7 +100,7 @@ function buildOperation(
     ...(description !== undefined && { description }),
     tags: [path.split('/')[1]],
     ...(may === undefined ? { security: [{ taskToken: [] }] } : { 'x-right': may }),
-    parameters: buildParameters(route, components),
+    parameters: buildParameters({ ...route, headers: listHeaders(route) }, components),
     ...(body && { requestBody: { required: !body.safeParse({}).success, content } }),
     responses: buildResponses(route, components),
   };

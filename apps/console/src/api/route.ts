@@ -90,6 +90,8 @@ export interface ApiRoute extends RouteDescription {
   readonly about?: (context: RequestContext<never, never>) => Readonly<Record<string, unknown>> | undefined;
   /** Returns a JSON value, an async iterable of JSON lines, a `Response`, a `TextResponse` or a `ExistingResponse`. */
   readonly run: (context: RequestContext<never, never>) => Promise<unknown>;
+  /** Answers a repeated request with the current state, for a response that has payloads and so must not be stored. */
+  readonly reread?: (context: RequestContext<never, never>) => Promise<unknown>;
   /** Handles a request body of JSON lines. */
   readonly lines?: (input: Readable, context: RequestContext<unknown, undefined>) => AsyncIterable<object>;
 }

@@ -5,6 +5,7 @@ import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, ty
 import { ApiError, findOutageTexts, findRetryAfter, toProblemDetails } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { parseFreshness } from '../api/freshness.ts';
+import { replayChange } from '../api/idempotency/replay-change.ts';
 import { openApi } from '../api/openapi.ts';
 import { parseJsonBody } from '../api/request-text.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse, toRouteUrl } from '../api/route.ts';
@@ -213,7 +214,9 @@ function addRoute(
       }
       const query = validate(route.query, withTags(request.query), Object.keys(route.query.shape));
       const whole = { ...context, query, body: parseBody(route, request.body) };
-      const response = await auditRequest(route, whole, (given) => route.run(given as RequestContext<never, never>));
+      const response = await replayChange(route, whole as RequestContext<never, never>, () =>
+        auditRequest(route, whole, (given) => route.run(given as RequestContext<never, never>)),
+      );
       if (route.contentType === 'text/event-stream') return reply.send(response);
       if (response instanceof TextResponse) return sendText(reply, response);
       if (typeof response === 'object' && response !== null && Symbol.asyncIterator in response)

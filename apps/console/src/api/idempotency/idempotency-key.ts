@@ -67,6 +67,20 @@ export function keyLines(context: Context): (request: TaskRequest, line: number)
   };
 }
 
+/** Gives each task of a batch an id that is the same on every try, if the request has a key. */
+export async function withDerivedIds(
+  context: Context,
+  requests: readonly TaskRequest[],
+): Promise<readonly TaskRequest[]> {
+  const key = scopedKey(context);
+  if (key === undefined) return requests;
+  const firstUse = await readFirstUse(context);
+  return requests.map((request, index) => ({
+    ...request,
+    id: request.id ?? deriveTaskId(firstUse, `${index} ${key}`),
+  }));
+}
+
 /** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
 export async function requireSame({ state, signal }: Context, request: TaskRequest, taskId: TaskId): Promise<void> {
   const { connection, layout } = getSession(state.reeve);

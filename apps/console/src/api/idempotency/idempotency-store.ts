@@ -88,7 +88,7 @@ async function claimRecord(client: Coordination, { directory, key, fresh }: Clai
   await client.sync(path);
   if ((await client.exists(path)) === undefined) {
     if (((await client.exists(directory))?.numChildren ?? 0) >= RECORDS_MAX) {
-      const message = `More than ${RECORDS_MAX} idempotency keys were used for runs and retries in 24 hours.`;
+      const message = `More than ${RECORDS_MAX} idempotency keys were used in 24 hours.`;
       throw new ApiError({ code: 'too_many_requests', retryAfter: 60 }, message);
     }
     await createUnder(client, path, { data: encode(fresh), mode: 'persistent' }).catch(ignoreConflict);

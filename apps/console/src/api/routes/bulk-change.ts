@@ -15,14 +15,17 @@ import * as z from 'zod';
 import { type Caller, formatAuthor, rejectReservedQueue, requireQueue } from '../../auth/caller.ts';
 import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
-import { KEY_HEADER, readFirstUse, runOnce } from '../idempotency/idempotency-key.ts';
+import { readFirstUse, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
 import { cancelFields, retryFields } from '../schemas/change-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
+import { parseTaskId } from '../tasks/requested-task.ts';
 import { restrictSearch } from '../tasks/restrict-search.ts';
 
 const RATE_MAX = 10_000;
+/** They fit into the body of a request. */
+const LISTED_IDS_MAX = 10_000;
 
 const order = z
   .strictObject({
@@ -36,6 +39,11 @@ const order = z
     upTo: z.int().min(0).optional().meta({
       description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
     }),
+    taskIds: z
+      .array(z.string())
+      .max(LISTED_IDS_MAX)
+      .optional()
+      .describe('The "taskIds" of a dry run. Tasks that have begun to match since then are not changed.'),
     once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
     limit: z.int().min(1).optional().meta({
@@ -52,6 +60,10 @@ const order = z
         'For a cancellation, skip clean-up steps. For a retry, repeat work although its undo has not completed.',
       ),
     dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
+    listIds: z
+      .boolean()
+      .optional()
+      .describe('With "dryRun", also return the "taskIds", unless there are more than 10,000.'),
   })
   .meta({ id: 'ChangeRequest' });
 
@@ -66,16 +78,15 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     description:
       'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change. A deletion that misses the archive fails with status 503, or with a last line that has a `problem`.',
     body: order,
-    headers: KEY_HEADER,
     response: responses.changePreview,
     lineResponse: responses.changeLine,
     // Leave the reason out of the audit log: it is stored with the tasks, and must disappear when they are deleted.
-    about: ({ body: { dryRun, upTo: _, reason: __, ...rest } }) => (dryRun === true ? undefined : rest),
+    about: ({ body: { dryRun, upTo: _, reason: __, taskIds: ___, ...rest } }) => (dryRun === true ? undefined : rest),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
       checkOptions(body);
-      const { dryRun, limit: _, filter: requested, ...order } = body;
+      const { dryRun, listIds, taskIds: listed, limit: _, filter: requested, ...order } = body;
       const filter = await restrictSearch(context, requested);
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
@@ -97,28 +108,30 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
               includeOnce,
             }).add(index)
           : undefined;
-      // Only a retry and a deletion need the ids for a preview.
-      const live = dryRun === true && (body.do === 'cancel' || body.do === 'move') ? [] : index.ids(chosen);
+      const isCountOnly = dryRun === true && !listIds && (body.do === 'cancel' || body.do === 'move');
+      const live = isCountOnly ? [] : index.ids(chosen);
       const leftOut = (await scope?.findLeftOut(live, signal)) ?? new Map<TaskId, LeftOutTask>();
       const archived: TaskId[] = [];
-      const collected = counted === undefined ? { add: (taskId: TaskId) => void archived.push(taskId) } : undefined;
+      const collected = dryRun && !listIds ? undefined : { add: (taskId: TaskId) => void archived.push(taskId) };
       const matches = { chosen, live, counted, taskIds: collected };
       const inHistory = body.do === 'delete' ? await addArchivedMatches(session, matches, signal) : {};
       const partial = { ...inHistory, ...loading, ...describeSearchRange(state, filter) };
+      const listMatches = () => live.filter((taskId) => !leftOut.has(taskId)).concat(archived);
       if (counted !== undefined) {
         if (scope !== undefined) counted.dropUnmatchedOnce(await scope.countUnmatchedOnce(signal));
         const { counts } = counted.leaveOut(leftOut);
         const unselected = scope && (await countArchivedMatches(session, chosen, signal));
         return {
           ...counts,
-          upTo: choice.upTo,
+          upTo,
+          ...(listIds && counts.tasks <= LISTED_IDS_MAX && { taskIds: listMatches() }),
           ...partial,
           ...unselected,
           ...(scope?.warning && { warning: scope.warning }),
         };
       }
       const tasks = {
-        taskIds: await applyLimit(context, choice, live.filter((taskId) => !leftOut.has(taskId)).concat(archived)),
+        taskIds: await applyLimit(context, choice, keepListed(listMatches(), listed)),
         finishedUntil: chosen.finishedUntil,
         queuedUntil: upTo,
         stillFitting: createRecheck(session, choice, index.rows.releases),
@@ -133,6 +146,11 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     },
   }),
 ];
+
+function keepListed(taskIds: readonly TaskId[], listed: readonly string[] | undefined): readonly TaskId[] {
+  const only = new Set(listed?.map(parseTaskId));
+  return listed === undefined ? taskIds : taskIds.filter((taskId) => only.has(taskId));
+}
 
 /** A deletion that reaches only the indexed tasks would pass for a complete one. */
 function stillLoadingError(): ReeveError {
@@ -182,6 +200,11 @@ async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fie
 
 /** @throws ApiError `invalid_argument` for an option of another action */
 function checkOptions(body: z.infer<typeof order>): void {
+  if (body.dryRun ? body.taskIds : body.listIds)
+    throw new ApiError(
+      { code: 'invalid_argument' },
+      '"listIds" requires "dryRun", and "taskIds" cannot be combined with it.',
+    );
   const own: Readonly<Record<string, object>> = { cancel: cancelFields, retry: retryFields };
   for (const [action, fields] of Object.entries(own)) {
     const option = Object.keys(fields).find(

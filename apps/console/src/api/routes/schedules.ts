@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { maskedField, showSchedule, showSchedules } from '../../sensitive/reveal.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, route } from '../route.ts';
+import { type ApiRoute, type RequestContext, route } from '../route.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskRequest } from '../schemas/task-request.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
@@ -73,6 +73,12 @@ const backfillRequest = z
   })
   .meta({ id: 'BackfillRequest' });
 
+async function reread({ state, caller, params, signal }: RequestContext<unknown, unknown>) {
+  return (
+    await showSchedules({ state, caller }, [await state.reeve.schedules.get(scheduleName(params), { signal })])
+  )[0];
+}
+
 export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
@@ -128,9 +134,13 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     body: z.strictObject({}),
     response: responses.submitted,
     headers: KEY_HEADER,
-    run: (context) => {
+    run: async (context) => {
       const { state, params, signal } = context;
-      return runOnce(context, (id) => state.reeve.schedules.run(scheduleName(params), { signal, ...(id && { id }) }));
+      const task = await runOnce(context, (id) =>
+        state.reeve.schedules.run(scheduleName(params), { signal, ...(id && { id }) }),
+      );
+      state.caches.schedules.expire();
+      return task;
     },
   }),
   route({
@@ -148,6 +158,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     run: async ({ state, params, body: { dryRun, ...rest }, signal }) => {
       const mode = dryRun === true ? 'dry' : 'submit';
       const ticks = await state.reeve.schedules.backfill(scheduleName(params), { ...rest, mode, signal });
+      if (mode === 'submit') state.caches.schedules.expire();
       const submitted = ticks.filter(({ skipped }) => skipped === undefined);
       const skipped = ticks.length - submitted.length;
       const repeated = submitted.filter(({ repeats, mayRepeat }) => repeats !== undefined || mayRepeat).length;
@@ -169,6 +180,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     summary: 'Pause a schedule',
     body: z.strictObject({ reason: z.string().optional().describe('Reason shown to other operators.') }),
     response: responses.schedule,
+    reread,
     run: async ({ state, caller, params, body: { reason }, signal }) => {
       const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
       state.caches.schedules.expire();
@@ -185,6 +197,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
       missed: z.literal('submit').optional().describe('Submit the runs missed during the pause.'),
     }),
     response: responses.schedule,
+    reread,
     run: async ({ state, caller, params, body: { missed }, signal }) => {
       const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
       state.caches.schedules.expire();
@@ -200,6 +213,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     description: 'Also requires the rights needed to submit the task.',
     body: schedule,
     response: responses.schedule,
+    reread,
     about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...summarizeSubmission(task as TaskRequest) }),
     run: async (context) => {
       const { state, caller, params, body, signal } = context;

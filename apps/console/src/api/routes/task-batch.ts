@@ -4,6 +4,7 @@ import { checkStoredTask } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
+import { KEY_HEADER, withDerivedIds } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
 import { submitted } from '../schemas/responses.ts';
@@ -23,13 +24,14 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
   bodyBytesMax: VALUE_BODY_BYTES_MAX,
   summary: 'Submit up to 1,000 tasks, unless one is invalid',
   description:
-    'The error for an invalid task has its `index`. Give every task an `id` to make the request safe to repeat.',
+    'The error for an invalid task has its `index`. An `Idempotency-Key`, or an `id` in every task, makes the request safe to repeat.',
   body: z.strictObject({
     tasks: z.array(z.unknown()).max(TASKS_MAX).describe('Each like the body of a single submit, without `signal`.'),
     dryRun: z.boolean().optional().describe('Only check the tasks. The response lists none.'),
     by: authorField,
   }),
   response: z.object({ tasks: z.array(submitted) }).meta({ id: 'SubmittedTasks' }),
+  headers: KEY_HEADER,
   about: ({ body }) => (body.dryRun ? undefined : { tasks: 'batch' }),
   run: async (context) => {
     const { state, caller, body, signal } = context;
@@ -37,7 +39,10 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
     for (const request of requests) await authorizeSubmit(context, request);
     if ((await findForeignIds(context, requests)).size > 0) throw foreignTaskError(caller);
     if (body.dryRun) return { tasks: [] };
-    const tasks = await state.reeve.submitAll(requests, { signal, by: formatAuthor(caller, body.by) });
+    const tasks = await state.reeve.submitAll(await withDerivedIds(context, requests), {
+      signal,
+      by: formatAuthor(caller, body.by),
+    });
     return { tasks: tasks.map(toSubmitResponse) };
   },
 });

@@ -30,6 +30,7 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
   }),
   response: z.object({ token: z.string(), expiresAt: z.int() }).meta({ id: 'TaskToken' }),
   status: 201,
+  headers: {},
   // Not audited: a token changes nothing that is stored, and an application creates one for every page view.
   about: () => undefined,
   run: async (context) => {

@@ -1,5 +1,6 @@
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
+import { changeTasks } from '@reeve/sdk/changing';
+import { getSession, SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
@@ -224,6 +225,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     response: responses.submitted,
     status: 201,
     statusIfFound: 200,
+    headers: {},
     about: ({ body }) => summarizeSubmission(body as TaskRequest),
     run: async (context) => {
       const task = await submit(context, { ...(context.body as TaskRequest), id: parseTaskId(context.params.id) });
@@ -287,16 +289,30 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     summary: 'Retry a finished task from its first attempt',
     description:
       'Returns the plan of the retry. Successful steps and children are kept, and a retry that would discard work in place fails with `retry_refused`. An archived task is submitted as a new task, `newTaskId`; if it has steps, that requires `fresh`.',
-    body: z.strictObject({ ...retryFields, dryRun: dryRetryField, by: authorField }),
+    body: z.strictObject({
+      ...retryFields,
+      finishedUntil: z
+        .int()
+        .optional()
+        .describe(
+          'The `finishedAt` of the run to retry. If the task has run again since, the request fails with `task_not_finished`.',
+        ),
+      dryRun: dryRetryField,
+      by: authorField,
+    }),
     about: ({ params, body }) => (body.dryRun ? undefined : { ...params, ...listRetryFlags(body) }),
     headers: KEY_HEADER,
     response: responses.changed,
     run: async (context) => {
       const task = await openRequestedTask(context);
       return runOnce(context, async (newTaskId) => {
-        const { by, ...fields } = context.body;
+        const { by, finishedUntil, ...fields } = context.body;
+        if (finishedUntil !== undefined) await requireSameRun(context, finishedUntil);
         const options = { signal: context.signal, ...fields, by: formatAuthor(context.caller, by) };
-        const result = await task.retry({ ...options, ...(newTaskId && { newTaskId }) });
+        const result = await (task as SubmittedTask).retryWith(
+          { finishedUntil },
+          { ...options, ...(newTaskId && { newTaskId }) },
+        );
         const { taskId } = result;
         return {
           taskId: task.taskId,
@@ -306,9 +322,40 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       });
     },
   }),
+  route({
+    method: 'DELETE',
+    path: '/tasks/{id}',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'deleteTask',
+    summary: 'Delete a finished task with its payload, result and log',
+    description:
+      'Also erases it from history. Fails with `task_not_finished` while it, or a task that needs it, is unfinished.',
+    response: responses.changed,
+    run: async (context) => {
+      const { taskId } = await readRequestedTask(context);
+      // The request has its own audit entry.
+      const order = { do: 'delete', by: formatAuthor(context.caller), audit: async () => {} } as const;
+      const chosen = { taskIds: [taskId], stillFitting: async () => [taskId] };
+      const [progress] = await Array.fromAsync(
+        changeTasks(getSession(context.state.reeve), { ...order, ...chosen }, { signal: context.signal }),
+      );
+      if (progress?.done === 1) return { taskId, done: 'deleted' };
+      const message = `Task ${taskId} cannot be deleted while it, or a task that needs it, is unfinished.`;
+      throw new ReeveError({ code: 'task_not_finished', taskId }, message);
+    },
+  }),
 ];
 
 export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, TASK_VALUE_ROUTE, ...WRITE_ROUTES, TASK_BATCH_ROUTE];
+
+/** The write checks this too, but reports only that the task is unfinished, and does not cover an archived task. */
+async function requireSameRun(context: RequestContext<unknown, unknown>, finishedUntil: number): Promise<void> {
+  const { taskId, status } = await readRequestedTask(context);
+  if (status === undefined || status.finishedAt <= finishedUntil) return;
+  const message = `Task ${taskId} has run again in the meantime, with the outcome "${status.outcome}".`;
+  throw new ReeveError({ code: 'task_not_finished', taskId }, message);
+}
 
 /** Resolves when the task finishes or the timeout expires. */
 async function waitFor(

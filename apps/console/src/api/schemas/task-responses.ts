@@ -299,7 +299,7 @@ export const submitted = z.object({ taskId, joined }).meta({ id: 'SubmittedTask'
 export const changed = z
   .object({
     taskId,
-    done: z.enum(['cancelled', 'retried', 'planned', 'started']),
+    done: z.enum(['cancelled', 'retried', 'planned', 'started', 'deleted']),
     newTaskId: taskId.optional().describe('The new task that retries an archived one.'),
     ...retryPlanFields,
   })
@@ -382,6 +382,10 @@ export const changePreview = z
       .describe('Names the succeeded calls that the flags of a retry repeat, and gives its first refusal.'),
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
+    taskIds: z
+      .array(taskId)
+      .optional()
+      .describe('With "listIds". Pass them with the change to leave all other tasks untouched.'),
     incomplete,
     ...loading,
     ...searchRange,

@@ -97,7 +97,7 @@ type TreeRead<T> = (client: Coordination, request: RequestOptions) => Promise<T 
 
 type OutgoingSignal = Parameters<SignalStore['send']>[1];
 
-type RetryContext = Pick<PlanRequest, 'workflow' | 'isByParent'>;
+type RetryContext = Pick<PlanRequest, 'workflow' | 'isByParent'> & { readonly finishedUntil?: number | undefined };
 
 /** The state shared by all handles of one connection. */
 export interface HandleContext {
@@ -288,7 +288,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return this.retryWith({}, options) as RetryPromise;
   }
 
-  /** Like `retry`, with a corrected definition of a workflow, or on behalf of the task's parent. */
+  /** Like `retry`, with a corrected definition of a workflow, on behalf of the task's parent, or for one run only. */
   async retryWith(context: RetryContext, given?: RetryOptions): Promise<RetryResult> {
     const { taskId, reopen, discard, kept } = await this.#rerun(
       context,
@@ -307,13 +307,16 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
     return audited({ connection, root: layout.root }, call, change);
   }
 
-  #rerun(context: RetryContext, options: RetryOptions = {}): Promise<SubmittedTask<Result> & RetryResult> {
+  #rerun(
+    { finishedUntil, ...context }: RetryContext,
+    options: RetryOptions = {},
+  ): Promise<SubmittedTask<Result> & RetryResult> {
     const { by, dryRun, signal, timeoutMs } = options;
     const retry = async () => {
       requireBoolean(dryRun, 'dryRun');
       const flags = { ...parseRetryFlags(options), ...context };
       const retried = dryRun ? undefined : { at: Date.now(), ...shortText(by, 'by') };
-      const request = { flags, retried, awaitsChildren: true, signal, timeoutMs };
+      const request = { flags, retried, finishedUntil, awaitsChildren: true, signal, timeoutMs };
       try {
         const { taskId, ...plan } = await new TaskRetrier(this.#context).retry(this.taskId, request);
         return Object.assign(new SubmittedTask<Result>(taskId, this.#context, this.#origin), plan);

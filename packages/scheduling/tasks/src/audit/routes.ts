@@ -30,6 +30,7 @@ const ROUTES: ReadonlyMap<string, readonly [Choice, string?, string?]> = new Map
     'POST /emits': ['event.emit', 'event'],
     'DELETE /subscriptions/{event}/{name}': ['subscription.remove', 'handler'],
     'POST /tasks/change': [(about) => BULK.find((action) => action === `tasks.${about.do}`) ?? 'api.request'],
+    'DELETE /tasks/{id}': ['task.delete', 'task', 'id'],
     'POST /tasks/{id}/cancel': ['task.cancel', 'task', 'id'],
     'POST /tasks/{id}/start': ['task.start', 'task', 'id'],
     'POST /tasks/{id}/retry': ['task.retry', 'task', 'id'],

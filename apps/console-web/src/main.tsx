@@ -1,7 +1,8 @@
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { ChangeNotice } from './components/actions/change-notice.tsx';
+import { ignoreRepeatedPresses } from './components/actions/single-press.ts';
 import { QueueDialog } from './components/buttons/queue-buttons.tsx';
-import { Undo } from './components/buttons/undo.tsx';
 import { ChangeDialog } from './components/dialogs/change-dialog.tsx';
 import { Account } from './components/layout/account.tsx';
 import { listenToKeys, openHelp, ShortcutHelp } from './components/layout/keyboard.tsx';
@@ -71,7 +72,7 @@ function App() {
         </button>
         <Theme />
       </footer>
-      <Undo />
+      <ChangeNotice />
       <ChangeDialog />
       <QueueDialog />
       <ShortcutHelp />
@@ -162,6 +163,7 @@ if (root !== null) {
   );
 }
 followLinks();
+ignoreRepeatedPresses();
 listenToKeys();
 startLive();
 startSession();

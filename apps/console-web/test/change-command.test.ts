@@ -1,27 +1,33 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from '@jest/globals';
-import { changeCommand } from '../src/components/dialogs/change-command.ts';
-import { shellWord } from '../src/components/dialogs/shell-word.ts';
+import { fixTimes, toCommand, toFilterFields } from '../src/data/change-command.ts';
+import { shellWord } from '../src/data/shell-word.ts';
 
-describe('changeCommand()', () => {
+describe('toCommand()', () => {
   test.each([
-    [{ do: 'retry', filter: { state: 'failed', cause: '4f2a' } }, '--state failed --cause 4f2a'],
-    [{ do: 'cancel', filter: {} }, '--all'],
-    [{ do: 'move', filter: { queue: ['a', 'b'] }, to: 'c' }, '--queue a --queue b --to c'],
+    [toFilterFields({}), '--all'],
+    [toFilterFields({ queue: ['a', 'b'], rootsOnly: 'true' }), '--queue a --queue b --roots-only'],
+    [toFilterFields({ 'tag.customer': "o'neill" }), `--tag 'customer=o'\\''neill'`],
     [
-      { do: 'delete', filter: { finishedSince: '2h', 'tag.customer': "o'neill" } },
-      `--finished-since 2h --tag 'customer=o'\\''neill'`,
+      { text: '$HOME', includeOnce: true, force: false, reason: undefined, perSecond: 0 },
+      `--text '$HOME' --include-once --per-second 0`,
     ],
-    [
-      // Times in URLs are UTC, whatever the terminal's time zone.
-      { do: 'cancel', filter: { since: '2026-01-31', until: '30m ago' } },
-      "--since 2026-01-31T00:00:00.000Z --until '30m ago'",
-    ],
-    [
-      { do: 'retry', filter: { text: '$HOME' }, once: 'too', perSecond: 50 },
-      `--text '$HOME' --include-once --per-second 50`,
-    ],
-  ] as const)('%j', (order, options) => expect(changeCommand(order)).toBe(`reeve tasks ${order.do} ${options}`));
+  ])('turns %j into flags', (fields, flags) =>
+    expect(toCommand(['tasks retry'], fields)).toBe(`reeve tasks retry ${flags}`),
+  );
+
+  test('keeps a name that starts with a hyphen from being read as an option', () => {
+    expect(toCommand(['queues pause', '--all'], { reason: 'x' })).toBe('reeve queues pause --reason x -- --all');
+  });
+});
+
+test('fixTimes() makes ages absolute, and reads other times as UTC', () => {
+  const filter = { since: '2026-01-31', until: '30m ago', handler: '2h' };
+  expect(fixTimes(filter, Date.parse('2026-02-01T12:00Z'))).toEqual({
+    since: '2026-01-31T00:00:00.000Z',
+    until: '2026-02-01T11:30:00.000Z',
+    handler: '2h',
+  });
 });
 
 describe('shellWord()', () => {

@@ -1,20 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import { openApi } from '@reeve/console/openapi';
 import { OPTION_ALIASES, TASK_OPTIONS } from '@reeve/sdk/options';
-import {
-  checkJson,
-  encodeOption,
-  type FieldSchema,
-  joinMembers,
-  listOptionFields,
-  type OptionField,
-} from '../src/data/submit-fields.ts';
+import { parseJson } from '../src/data/parse-json.ts';
+import { type FieldSchema, listOptionFields, type OptionField, parseOption } from '../src/data/submit-fields.ts';
 
 const { schemas } = (openApi() as { components: { schemas: Record<string, FieldSchema> } }).components;
 const fields = listOptionFields(schemas.HandlerTaskRequest ?? {});
 
 function encode(name: string, text: string): unknown {
-  return JSON.parse(encodeOption(fields.find((field) => field.name === name) as OptionField, text));
+  return parseOption(fields.find((field) => field.name === name) as OptionField, text);
 }
 
 describe('listOptionFields()', () => {
@@ -33,7 +27,7 @@ describe('listOptionFields()', () => {
   });
 });
 
-describe('encodeOption()', () => {
+describe('parseOption()', () => {
   test.each([
     ['priority', ' -5 ', -5],
     ['delay', '30s', '30s'],
@@ -62,7 +56,6 @@ describe('encodeOption()', () => {
   });
 });
 
-test('a request body keeps the digits of a large number, and a payload cannot add members', () => {
-  expect(joinMembers([['payload', checkJson('Payload', ' 9007199254740993\n')]])).toBe('{"payload":9007199254740993}');
-  expect(() => checkJson('Payload', '1, "argv": ["sh"]')).toThrow('Payload is not valid JSON');
+test('parseJson() refuses a number that it would round', () => {
+  expect(() => parseJson('Payload', '{"id": 9007199254740993}')).toThrow('would become 9007199254740992');
 });

@@ -79,7 +79,7 @@ describe('concurrency keys', () => {
     await page.getByRole('button', { name: 'Set limit: customer', exact: true }).press('Enter');
     // Keys typed immediately go to the dialog.
     await page.keyboard.type('2');
-    await page.getByText('reeve config set limits/customer/atOnce=10').waitFor();
+    await page.getByText('reeve keys set customer --limit 2').waitFor();
     await page.keyboard.press('Enter');
     const row = page.getByRole('row', { name: /^customer:42/ });
     await row.getByText('4 of 2').waitFor();

@@ -25,46 +25,61 @@ export const refusals = new Store(0);
 /** Marks a background refresh. The server shares one coordinator read among all such requests. */
 export const BACKGROUND_REFRESH: RequestInit = { headers: { 'cache-control': 'max-age=2' } };
 
-/** Sends a request and parses the JSON response. @throws RequestError */
+/** Reads a path and parses the JSON response. @throws RequestError */
 export async function request<T>(path: string, init: RequestInit = {}): Promise<T> {
-  const response = await send(path, init);
-  return response.status === 204 ? (undefined as T) : ((await response.json()) as T);
+  return parseResponse(await send(path, { ...init, method: 'GET' }));
 }
 
-/** @throws RequestError */
-export function post<T>(path: string, body: object = {}): Promise<T> {
-  return request<T>(path, jsonRequest(body));
+export interface WriteRequest {
+  readonly method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+  readonly path: string;
+  readonly body?: object;
 }
 
-/** @throws RequestError */
-export function remove<T>(path: string): Promise<T> {
-  return request<T>(path, { method: 'DELETE' });
+export interface WriteOptions<T> {
+  /** The idempotency key. */
+  readonly key?: string;
+  /** Stops a change that streams its progress. */
+  readonly signal?: AbortSignal;
+  /** Receives the JSON lines of such a change. The last one is the result. */
+  readonly onLine?: (line: T) => void;
 }
 
-/** @throws RequestError */
-export function patch<T>(path: string, body: object): Promise<T> {
-  return request<T>(path, { ...jsonRequest(body), method: 'PATCH' });
-}
-
-/** @throws RequestError */
-export function put<T>(path: string, body: object): Promise<T> {
-  return request<T>(path, { ...jsonRequest(body), method: 'PUT' });
-}
-
-/** Posts JSON and yields the JSON lines of the response. Aborting `signal` stops the operation. @throws RequestError */
-export async function* postForLines<T>(path: string, body: object, signal: AbortSignal): AsyncGenerator<T> {
-  const response = await send(path, { ...jsonRequest(body), signal });
-  let rest = '';
+/** Pages write through `useAction` instead. @throws RequestError */
+export async function sendWrite<T>(
+  { method, path, body }: WriteRequest,
+  { key, signal, onLine }: WriteOptions<T> = {},
+): Promise<T> {
+  const headers = { ...(body && { 'content-type': 'application/json' }), ...(key && { 'idempotency-key': key }) };
+  const response = await send(path, {
+    method,
+    headers,
+    body: body ? JSON.stringify(body) : null,
+    signal: signal ?? null,
+  });
+  if (onLine === undefined) return parseResponse(response);
+  let [rest, last]: [string, T | undefined] = ['', undefined];
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-  for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
+  const read = () => reader?.read().catch(throwUnreachable);
+  for (let part = await read(); part?.done === false; part = await read()) {
     const lines = (rest + part.value).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines) {
-      const value = JSON.parse(line) as T | { readonly problem: ProblemDetails };
-      if (typeof value === 'object' && value !== null && 'problem' in value) throw new RequestError(value.problem);
-      yield value as T;
+      const value = JSON.parse(line) as { readonly problem?: ProblemDetails };
+      if (value.problem !== undefined) throw new RequestError(value.problem);
+      last = value as T;
+      onLine(last);
     }
   }
+  return last ?? throwUnreachable();
+}
+
+async function parseResponse<T>(response: Response): Promise<T> {
+  return response.status === 204 ? (undefined as T) : ((await response.json().catch(throwUnreachable)) as T);
+}
+
+function throwUnreachable(): never {
+  throw new RequestError({});
 }
 
 /** Fetches a byte range of an attempt's log. @throws RequestError */
@@ -82,14 +97,9 @@ export async function fetchLog(
   return { attempt, from: at, to: Math.min(to ?? total, total), bytes, total, state };
 }
 
-function jsonRequest(body: object): RequestInit {
-  return { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
-}
-
 async function send(path: string, init: RequestInit): Promise<Response> {
   const headers = { ...init.headers, accept: ACCEPT };
-  const response = await fetch(API + path, { ...init, headers }).catch(() => undefined);
-  if (response === undefined) throw new RequestError({});
+  const response = await fetch(API + path, { ...init, headers }).catch(throwUnreachable);
   if (response.ok) {
     hasSucceeded = true;
     return response;

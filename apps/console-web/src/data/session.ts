@@ -1,6 +1,6 @@
 import type { Session } from '@reeve/console/answers';
 import type { Right, Rights } from '@reeve/console/rights';
-import { post, RequestError, refusals, remove, request } from './api.ts';
+import { RequestError, refusals, request, sendWrite } from './api.ts';
 import { allows, findPageNeed, type Queues } from './page-access.ts';
 import { Store } from './store.ts';
 
@@ -80,7 +80,13 @@ async function signInFromUrl(): Promise<void> {
 /** @param key absent for the user of a proxy */
 export async function signIn(key?: string): Promise<void> {
   try {
-    setSession(await post<Session>('/session', { key: key?.replace(/^.*#key=/, '').trim() }));
+    setSession(
+      await sendWrite<Session>({
+        method: 'POST',
+        path: '/session',
+        body: { key: key?.replace(/^.*#key=/, '').trim() },
+      }),
+    );
   } catch (error) {
     // A link works only once, but this browser may still have the session from its first use.
     await request<Session>('/session').then(setSession, () =>
@@ -91,7 +97,7 @@ export async function signIn(key?: string): Promise<void> {
 
 /** @throws RequestError */
 export async function signOut(): Promise<void> {
-  const errorText = await remove('/session').then(
+  const errorText = await sendWrite({ method: 'DELETE', path: '/session' }).then(
     () => undefined,
     (error: RequestError) => {
       const { status, code, advice } = error.problem;

@@ -1,5 +1,6 @@
 import { isAlias, OPTION_ALIASES, OPTION_NAMES } from '@reeve/sdk/options';
 import { RequestError } from './api.ts';
+import { parseJson } from './parse-json.ts';
 
 /** The parts of a JSON Schema that decide how a field is typed in. */
 export interface FieldSchema {
@@ -57,20 +58,20 @@ export function describeSyntax({ kind, schema }: OptionField): string | undefine
   return kind === 'json' ? `{${names.map((name) => `"${name}": …`).join(', ')}}` : undefined;
 }
 
-/** Converts typed text to the JSON of the option's value. The server checks the value. @throws RequestError */
-export function encodeOption(field: OptionField, typed: string): string {
+/** Converts typed text to the option's value. The server checks the value. @throws RequestError */
+export function parseOption(field: OptionField, typed: string): unknown {
   const { kind, label, schema } = field;
   const text = typed.trim();
   const acceptsObject = kind === 'pairs' || schema.anyOf?.some(({ type }) => type === 'object');
   if (kind === 'json' || (acceptsObject && text.startsWith('{')) || (kind === 'list' && text.startsWith('[')))
-    return checkJson(label, text);
+    return parseJson(label, text);
   // A key may be a number too, but "007" and "7" are different tenants.
-  if (field.name === 'fairnessKey') return JSON.stringify(text);
-  if (kind === 'flag') return 'true';
-  if (kind === 'list') return JSON.stringify(splitList(text));
-  if (kind === 'pairs') return encodePairs(field, text);
+  if (field.name === 'fairnessKey') return text;
+  if (kind === 'flag') return true;
+  if (kind === 'list') return splitList(text);
+  if (kind === 'pairs') return parsePairs(field, text);
   if (kind === 'number' && !/^[+-]?\d+(\.\d+)?$/.test(text)) throw invalid(label, text, 'a number, such as 3');
-  return JSON.stringify(kind === 'number' ? Number(text) : toScalar(schema, text));
+  return kind === 'number' ? Number(text) : toScalar(schema, text);
 }
 
 /** Digits become a number only where the option accepts one. */
@@ -83,7 +84,7 @@ function splitList(text: string): readonly string[] {
   return text.split(',').flatMap((item) => item.trim() || []);
 }
 
-function encodePairs({ label, schema: { additionalProperties: values } }: OptionField, text: string): string {
+function parsePairs({ label, schema: { additionalProperties: values } }: OptionField, text: string): object {
   const pairs = new Map<string, string | number>();
   for (const item of splitList(text)) {
     const [, name, value] = /^([^=]*[^=\s])\s*=\s*(\S.*|)$/.exec(item) ?? [];
@@ -91,24 +92,7 @@ function encodePairs({ label, schema: { additionalProperties: values } }: Option
     if (pairs.has(name)) throw invalid(label, item, 'each name only once');
     pairs.set(name, typeof values === 'object' ? toScalar(values, value) : value);
   }
-  return JSON.stringify(Object.fromEntries(pairs));
-}
-
-/** Returns the text itself, so that the server sees numbers as typed and can reject those it would round. */
-export function checkJson(label: string, typed: string): string {
-  const text = typed.trim();
-  try {
-    JSON.parse(text);
-    return text;
-  } catch (error) {
-    const detail = `${label} is not valid JSON: ${(error as Error).message}. A valid example: {"name": "Ada"}`;
-    throw new RequestError({ detail });
-  }
-}
-
-/** Builds a JSON object from members that are already encoded. */
-export function joinMembers(members: readonly (readonly [name: string, json: string])[]): string {
-  return `{${members.map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(',')}}`;
+  return Object.fromEntries(pairs);
 }
 
 function invalid(label: string, text: string, expected: string): RequestError {

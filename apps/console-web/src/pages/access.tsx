@@ -9,7 +9,7 @@ import { type Column, LongRows } from '../components/tables/rows.tsx';
 import { PersonLink } from '../components/text/name-links.tsx';
 import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { navigate } from '../data/address.ts';
-import { reloadReads, useQuery } from '../data/use-query.ts';
+import { useQuery } from '../data/use-query.ts';
 
 /** API keys and people. */
 export function AccessPage() {
@@ -39,9 +39,9 @@ function Tokens() {
           <Copyable text="reeve token create ci --may read,submit" />
         </Empty>
       ) : (
-        <KeyTable keys={data.tokens} onChanged={reloadReads} />
+        <KeyTable keys={data.tokens} />
       )}
-      {isCreating && <NewToken onClose={() => setCreating(false)} onCreated={reloadReads} />}
+      {isCreating && <NewToken onClose={() => setCreating(false)} />}
     </Section>
   );
 }

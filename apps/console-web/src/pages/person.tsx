@@ -1,8 +1,8 @@
 import type { PersonReport, Removal } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
 import { AuditLink } from '../components/buttons/audit-link.tsx';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
-import { FormDialog } from '../components/dialogs/form-dialog.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
@@ -11,8 +11,8 @@ import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText } from '../components/text/format.ts';
 import { ScheduleLink } from '../components/text/name-links.tsx';
 import { Empty } from '../components/text/text.tsx';
-import { post } from '../data/api.ts';
-import { reloadReads, useQuery } from '../data/use-query.ts';
+import { changeAccess } from '../data/changes.ts';
+import { useQuery } from '../data/use-query.ts';
 
 const PARENTS = [['/access', 'Access']] as const;
 const ACTIONS = {
@@ -46,7 +46,6 @@ export function PersonPage({ name }: { readonly name: string }) {
   const finish = (text: string) => {
     setAction(undefined);
     setNotice(text);
-    reloadReads();
   };
   const offered: readonly Action[] = person.removed ? ['readmit'] : ['sign-out', 'remove'];
   const others = person.users.filter((user) => user !== person.name);
@@ -64,15 +63,11 @@ export function PersonPage({ name }: { readonly name: string }) {
       {!person.known && <p class="note">Nothing belongs to this name, and no console has seen it recently.</p>}
       {others.length > 0 && <p>This name covers: {others.join(', ')}</p>}
       <Section title="API keys" note="end with this person's access">
-        {person.keys.length === 0 ? (
-          <Empty title="No API keys" />
-        ) : (
-          <KeyTable keys={person.keys} onChanged={reloadReads} />
-        )}
+        {person.keys.length === 0 ? <Empty title="No API keys" /> : <KeyTable keys={person.keys} />}
       </Section>
       {person.otherKeys.length > 0 && (
         <Section title="Other API keys that they created" note="keep working">
-          <KeyTable keys={person.otherKeys} onChanged={reloadReads} />
+          <KeyTable keys={person.otherKeys} />
         </Section>
       )}
       <Creations person={person} />
@@ -125,11 +120,13 @@ interface ConfirmProps {
   readonly onClose: () => void;
 }
 
-function Confirm({ person: { name, keys }, action, onDone, onClose }: ConfirmProps) {
+function Confirm({ person, action, onDone, onClose }: ConfirmProps) {
+  // After a lost response the keys are gone from the page, but the request must stay the same.
+  const [{ name, keys }] = useState(person);
+  const [owner, setOwner] = useState('');
+  const handOverTo = owner.trim() || undefined;
   const { verb, text, done } = ACTIONS[action];
-  const submit = async (form: FormData) => {
-    const handOverTo = String(form.get('owner') ?? '').trim() || undefined;
-    const report = await post<PersonReport | Removal>(`/people/${encodeURIComponent(name)}/${action}`, { handOverTo });
+  const finish = (report: PersonReport | Removal) => {
     const changed = action === 'readmit' ? [] : report.keys.map((key) => key.name);
     const fate = handOverTo === undefined ? 'Revoked' : `Handed over to ${handOverTo}`;
     const details = changed.length === 0 ? '' : ` ${fate}: ${changed.join(', ')}.`;
@@ -137,7 +134,13 @@ function Confirm({ person: { name, keys }, action, onDone, onClose }: ConfirmPro
     onDone(isPartial ? `Partly removed.${details} ${SHARED_ACCESS}` : `${done}${details}`);
   };
   return (
-    <FormDialog title={`${verb} ${name}?`} verb={verb} onSubmit={submit} onClose={onClose}>
+    <ActionDialog
+      title={`${verb} ${name}?`}
+      verb={verb}
+      change={() => changeAccess(name, action, { handOverTo })}
+      onDone={finish}
+      onClose={onClose}
+    >
       <p>{text}</p>
       {action !== 'readmit' && keys.length > 0 && (
         <>
@@ -147,7 +150,11 @@ function Confirm({ person: { name, keys }, action, onDone, onClose }: ConfirmPro
           </p>
           <label class="field">
             New owner (optional)
-            <input name="owner" autocomplete="off" placeholder="grace@example.com" />
+            <input
+              onInput={({ currentTarget }) => setOwner(currentTarget.value)}
+              autocomplete="off"
+              placeholder="grace@example.com"
+            />
           </label>
         </>
       )}
@@ -156,6 +163,6 @@ function Confirm({ person: { name, keys }, action, onDone, onClose }: ConfirmPro
           This covers one namespace. For all namespaces and for roles, run <code>reeve access remove</code>.
         </p>
       )}
-    </FormDialog>
+    </ActionDialog>
   );
 }

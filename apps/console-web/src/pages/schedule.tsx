@@ -1,6 +1,9 @@
 import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
+import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { BackfillDialog } from '../components/dialogs/backfill-dialog.tsx';
+import { OVERLAP_TEXTS, ScheduleDialog } from '../components/dialogs/schedule-dialog.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
@@ -13,16 +16,13 @@ import { JsonView } from '../components/text/json-view.tsx';
 import { HandlerLink, PersonLink, QueueLink } from '../components/text/name-links.tsx';
 import { Empty, Time } from '../components/text/text.tsx';
 import { Explanation } from '../components/text/text-with-tasks.tsx';
+import { navigate } from '../data/address.ts';
+import { deleteSchedule } from '../data/changes.ts';
+import { may } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { reloadReads, useQuery } from '../data/use-query.ts';
+import { useQuery } from '../data/use-query.ts';
 
 const PARENTS = [['/schedules', 'Schedules']] as const;
-const OVERLAP_TEXTS = {
-  skip: 'Skip the run',
-  wait: 'Wait',
-  replace: 'Replace the old run',
-  allow: 'Run both',
-} as const;
 const SKIP_TEXTS = {
   overlap: 'An earlier run was unfinished',
   too_late: 'The run was too late',
@@ -33,9 +33,14 @@ const SKIP_TEXTS = {
 export function SchedulePage({ name }: { readonly name: string }) {
   // The list is cached by the server, so open tabs cause no further coordinator reads.
   const read = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
-  const [isBackfilling, setBackfilling] = useState(false);
+  const [opened, setOpened] = useState<{
+    readonly dialog: 'backfill' | 'edit' | 'delete';
+    readonly schedule: ScheduleReport;
+  }>();
+  const close = () => setOpened(undefined);
   if (read.is !== 'ready') return <Pending of={read} />;
-  const schedule = read.data.schedules.find((one) => one.name === name);
+  // An open dialog outlasts the deletion of its schedule.
+  const schedule = read.data.schedules.find((one) => one.name === name) ?? opened?.schedule;
   if (schedule === undefined) {
     return (
       <>
@@ -44,11 +49,14 @@ export function SchedulePage({ name }: { readonly name: string }) {
       </>
     );
   }
+  const setDialog = (dialog: NonNullable<typeof opened>['dialog']) => setOpened({ dialog, schedule });
   const { reason, warnings = [], task } = schedule;
   return (
     <>
       <PageHeader title={name} parents={PARENTS} status={<ScheduleStatus schedule={schedule} />}>
-        <ScheduleActions schedule={schedule} reload={reloadReads} onBackfill={() => setBackfilling(true)} />
+        <ScheduleActions schedule={schedule} onBackfill={() => setDialog('backfill')} />
+        {mayEdit(schedule) && <GuardedButton onClick={() => setDialog('edit')}>Edit…</GuardedButton>}
+        <GuardedButton onClick={() => setDialog('delete')}>Delete…</GuardedButton>
       </PageHeader>
       {[...(reason ? [reason.message] : []), ...warnings].map((text) => (
         <p key={text} class="message notice">
@@ -64,9 +72,24 @@ export function SchedulePage({ name }: { readonly name: string }) {
           <JsonView name="payload" value={task.work.payload} />
         </Section>
       )}
-      {isBackfilling && <BackfillDialog schedule={schedule} onClose={() => setBackfilling(false)} />}
+      {opened?.dialog === 'backfill' && <BackfillDialog schedule={schedule} onClose={close} />}
+      {opened?.dialog === 'edit' && <ScheduleDialog schedule={schedule} onClose={close} />}
+      {opened?.dialog === 'delete' && (
+        <ActionDialog
+          title={`Delete schedule ${name}?`}
+          verb="Delete"
+          change={() => deleteSchedule(name)}
+          onDone={() => navigate('/schedules', 'replace')}
+          onClose={close}
+        />
+      )}
     </>
   );
+}
+
+/** A definition that is saved without "payloads" would lose its payload. */
+function mayEdit({ task: { queue, work } }: ScheduleReport): boolean {
+  return may('payloads', [queue]) && may('submit', [queue]) && (work.kind === 'handler' || may('commands', [queue]));
 }
 
 function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
@@ -87,9 +110,10 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
           ['On overlap', OVERLAP_TEXTS[overlap]],
           ['Missed runs', missed === 'all' ? 'Submit all' : 'Submit the latest'],
           [
-            'Submitted',
+            'Scheduled runs',
             `${numberText(counts.submitted)}${runsLeft === undefined ? '' : ` of ${numberText(counts.submitted + runsLeft)}`}`,
           ],
+          ['Manual runs', schedule.manualRuns && numberText(schedule.manualRuns)],
           ['Skipped', numberText(counts.missed + counts.overlap + counts.tooLate + counts.paused)],
           ['From', from === undefined ? undefined : <Time key="" at={from} />],
           ['Until', until === undefined ? undefined : <Time key="" at={until} />],

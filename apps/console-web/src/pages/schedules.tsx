@@ -1,6 +1,9 @@
 import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
+import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { BackfillDialog } from '../components/dialogs/backfill-dialog.tsx';
+import { ScheduleDialog } from '../components/dialogs/schedule-dialog.tsx';
+import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { formatRule, ScheduleActions, ScheduleStatus } from '../components/panels/schedule-parts.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
@@ -9,34 +12,36 @@ import { ScheduleLink } from '../components/text/name-links.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { Explanation } from '../components/text/text-with-tasks.tsx';
+import { may } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { reloadReads, useQuery } from '../data/use-query.ts';
+import { useQuery } from '../data/use-query.ts';
 
 /** Schedules with their next and last runs. */
 export function SchedulesPage() {
   const read = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
   const [backfilled, setBackfilled] = useState<ScheduleReport>();
+  const [isCreating, setCreating] = useState(false);
   if (read.is !== 'ready') return <Pending of={read} />;
   const { schedules } = read.data;
   return (
     <>
-      <h1>{schedules.length === 0 ? 'Schedules' : countText(schedules.length, 'schedule')}</h1>
+      <PageHeader title={schedules.length === 0 ? 'Schedules' : countText(schedules.length, 'schedule')}>
+        {may('submit', 'any') && <GuardedButton onClick={() => setCreating(true)}>Create schedule…</GuardedButton>}
+      </PageHeader>
       {schedules.length === 0 ? (
         <Empty title="No schedules yet">
           <Copyable text="reeve schedules put nightly --cron '30 2 * * *' -- ./report.sh" />
         </Empty>
       ) : (
-        <Rows columns={buildColumns(reloadReads, setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
+        <Rows columns={buildColumns(setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
       )}
+      {isCreating && <ScheduleDialog taken={schedules.map(({ name }) => name)} onClose={() => setCreating(false)} />}
       {backfilled && <BackfillDialog schedule={backfilled} onClose={() => setBackfilled(undefined)} />}
     </>
   );
 }
 
-function buildColumns(
-  reload: () => void,
-  backfill: (schedule: ScheduleReport) => void,
-): readonly Column<ScheduleReport>[] {
+function buildColumns(backfill: (schedule: ScheduleReport) => void): readonly Column<ScheduleReport>[] {
   return [
     {
       head: 'Schedule',
@@ -59,7 +64,7 @@ function buildColumns(
     {
       head: 'Actions',
       is: 'actions',
-      cell: (schedule) => <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
+      cell: (schedule) => <ScheduleActions schedule={schedule} onBackfill={() => backfill(schedule)} />,
     },
   ];
 }

@@ -2,25 +2,21 @@ import type { TaskPage, Workflows } from '@reeve/console/answers';
 import type { TaskReport, WorkerSummary } from '@reeve/sdk';
 import { NOTICE_QUEUE } from '@reeve/tasks/queue-name';
 import type { ComponentChildren } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
+import { ActionForm, type Fields } from '../components/actions/action-form.tsx';
 import { OptionFields } from '../components/dialogs/option-fields.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Tabs } from '../components/layout/tabs.tsx';
 import { useWorkers } from '../components/tables/worker-table.tsx';
-import { Copyable, Empty } from '../components/text/text.tsx';
+import { Copyable } from '../components/text/text.tsx';
 import { address, navigate, toQuery } from '../data/address.ts';
 import { fetchPayload, RequestError, request } from '../data/api.ts';
+import { submitTask, submitWorkflow } from '../data/changes.ts';
+import { formatJson, parseJson } from '../data/parse-json.ts';
 import { findLimit, may } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import {
-  checkJson,
-  encodeOption,
-  type FieldSchema,
-  joinMembers,
-  listOptionFields,
-  type OptionField,
-} from '../data/submit-fields.ts';
+import { type FieldSchema, listOptionFields, type OptionField, parseOption } from '../data/submit-fields.ts';
 import { useQuery } from '../data/use-query.ts';
 
 const EXAMPLE_WORKFLOW = `{
@@ -31,9 +27,15 @@ const EXAMPLE_WORKFLOW = `{
   }
 }`;
 
-type Member = readonly [name: string, json: string];
+/** The forms, by the query parameter that opens them. */
+const KINDS = {
+  handler: { label: 'Task', noun: 'task', schema: 'HandlerTaskRequest', Form: TaskForm },
+  command: { label: 'Command', noun: 'command', schema: 'CommandTaskRequest', Form: CommandForm },
+  workflow: { label: 'Workflow', noun: 'workflow', schema: 'WorkflowRequest', Form: WorkflowForm },
+} as const;
+type Kind = keyof typeof KINDS;
 
-/** Submits a task or a workflow. The option fields derive from the API's request schemas. */
+/** Submits a task, a command or a workflow. The option fields derive from the API's request schemas. */
 export function SubmitPage() {
   const { query } = useStore(address);
   const api = useQuery<{ readonly components: { readonly schemas: Record<string, FieldSchema> } }>(
@@ -41,25 +43,39 @@ export function SubmitPage() {
     'once',
   );
   const workers = useWorkers();
-  const workflow = query.get('workflow');
-  const schemas = api.is === 'ready' ? api.data.components.schemas : undefined;
-  const schema = schemas?.[workflow === null ? 'HandlerTaskRequest' : 'WorkflowRequest'];
-  const tabs = [
-    { href: '/submit', label: 'Task', isCurrent: workflow === null },
-    { href: '/submit?workflow=', label: 'Workflow', isCurrent: workflow !== null },
-  ];
   const isLoaded = workers.is !== 'pending' || !may('read');
   const known = workers.is === 'ready' ? workers.data.workers : undefined;
-  const props = schema && isLoaded && { query, fields: listOptionFields(schema), workers: known };
-  const Form = workflow === null ? TaskForm : WorkflowForm;
+  const kinds = (Object.keys(KINDS) as Kind[]).filter((one) => one !== 'command' || may('commands', 'any'));
+  // Decided once, so that a worker which connects later does not replace the form.
+  const fallback = useMemo(
+    () => (known && listHandlers(known).length === 0 && kinds.includes('command') ? 'command' : 'handler'),
+    [isLoaded],
+  );
+  const kind = kinds.find((one) => query.has(one)) ?? fallback;
+  const { noun, schema: name, Form } = KINDS[kind];
+  const schema = api.is === 'ready' ? api.data.components.schemas[name] : undefined;
+  const tabs = kinds.map((one) => ({ href: `/submit?${one}=`, label: KINDS[one].label, isCurrent: one === kind }));
   return (
     <>
-      <PageHeader title={workflow === null ? 'Submit a task' : 'Submit a workflow'} parents={[['/tasks', 'Tasks']]} />
+      <PageHeader title={`Submit a ${noun}`} parents={[['/tasks', 'Tasks']]} />
       <Tabs label="Kind of task" tabs={tabs} />
       {api.is !== 'ready' && <Pending of={api} />}
-      {props && <Form key={String(query)} {...props} />}
+      {schema && isLoaded && (
+        <Form key={String(query)} query={query} fields={listOptionFields(schema)} workers={known} />
+      )}
     </>
   );
+}
+
+/** Lists the records of the workers to which the user may submit. */
+function listRecords(workers: readonly WorkerSummary[] = []) {
+  return workers.flatMap(({ record }) =>
+    record && may('submit', record.queues) && !record.queues.includes(NOTICE_QUEUE) ? record : [],
+  );
+}
+
+function listHandlers(workers: readonly WorkerSummary[] | undefined): readonly string[] {
+  return listRecords(workers).flatMap(({ handlers }) => handlers);
 }
 
 interface FormProps {
@@ -70,29 +86,25 @@ interface FormProps {
 }
 
 function TaskForm({ query, fields, workers }: FormProps) {
-  const records = (workers ?? []).flatMap(({ record }) => (record && may('submit', record.queues) ? record : []));
-  const offered = records.filter(({ queues }) => !queues.includes(NOTICE_QUEUE)).flatMap(({ handlers }) => handlers);
+  const offered = listHandlers(workers);
   const [handler, setHandler] = useState(query.get('handler') ?? '');
   const [payload, setPayload] = useState('');
   const handlers = [...new Set([handler, ...offered])].filter(Boolean).sort();
-  if (workers !== undefined && handlers.length === 0) {
-    return (
-      <Empty title="No worker offers a handler">
-        <Copyable text="reeve worker --handlers handlers.ts" />
-      </Empty>
-    );
-  }
-  const queues = records.filter((one) => handler === '' || one.handlers.includes(handler)).flatMap((one) => one.queues);
-  const readMembers = (): readonly Member[] => [
-    ['handler', JSON.stringify(handler.trim())],
-    ...readJson('payload', 'Payload', payload),
-  ];
+  const queues = listRecords(workers)
+    .filter((one) => handler === '' || one.handlers.includes(handler))
+    .flatMap((one) => one.queues);
+  const readWork = () => ({ handler: handler.trim(), payload: parseJson('Payload', payload) });
   return (
-    <SubmitForm path="/tasks" verb="Submit task" fields={fields} readMembers={readMembers}>
+    <SubmitForm verb="Submit task" fields={fields} submit={submitTask} readWork={readWork}>
+      {workers !== undefined && offered.length === 0 && (
+        <p class="detail">
+          No worker offers a handler. Start one with <Copyable text="reeve worker --handlers handlers.ts" />
+        </p>
+      )}
       <div class="field-grid">
         <label class="field" for="handler">
           Handler
-          {workers === undefined ? (
+          {offered.length === 0 ? (
             <input
               id="handler"
               required
@@ -126,28 +138,46 @@ function TaskForm({ query, fields, workers }: FormProps) {
   );
 }
 
+function CommandForm({ query, fields, workers }: FormProps) {
+  const readWork = ({ text, optional }: Fields) => ({ shell: text('shell'), cwd: optional('cwd') });
+  return (
+    <SubmitForm verb="Submit command" fields={fields} submit={submitTask} readWork={readWork}>
+      <label class="field">
+        Shell command
+        <textarea name="shell" required rows={3} spellcheck={false} placeholder="echo hello" />
+      </label>
+      <div class="field-grid">
+        <label class="field">
+          Working directory on the worker (optional)
+          <input name="cwd" autocomplete="off" spellcheck={false} />
+        </label>
+        <QueueField
+          initial={query.get('queue')}
+          served={workers && listRecords(workers).flatMap((one) => (one.runs.includes('commands') ? one.queues : []))}
+        />
+      </div>
+    </SubmitForm>
+  );
+}
+
 function WorkflowForm({ query, fields, workers }: FormProps) {
   const read = useQuery<Workflows>('/workflows', 'once');
   const known = read.is === 'ready' ? read.data.workflows : [];
   const [name, setName] = useState(query.get('workflow') ?? '');
   const [[definition, input], setTexts] = useState<readonly [string, string]>(['', '']);
-  const readMembers = (): readonly Member[] => {
+  const readWork = () => {
     if (!definition.trim().startsWith('{')) {
       const detail = 'The definition must be a JSON object with "steps". Submit YAML with: reeve workflows submit FILE';
       throw new RequestError({ detail });
     }
-    return [
-      ['name', JSON.stringify(name.trim())],
-      ...readJson('workflow', 'Definition', definition),
-      ...readJson('input', 'Input', input),
-    ];
+    return { name: name.trim(), workflow: parseJson('Definition', definition), input: parseJson('Input', input) };
   };
   const copy = (payload: unknown) => {
     const latest = payload as { readonly workflow?: unknown; readonly input?: unknown };
     setTexts([formatJson(latest.workflow), formatJson(latest.input)]);
   };
   return (
-    <SubmitForm path="/workflows" verb="Submit workflow" fields={fields} readMembers={readMembers}>
+    <SubmitForm verb="Submit workflow" fields={fields} submit={submitWorkflow} readWork={readWork}>
       <div class="field-grid">
         <label class="field">
           Name
@@ -178,68 +208,34 @@ function WorkflowForm({ query, fields, workers }: FormProps) {
   );
 }
 
-function readJson(name: string, label: string, text: string): readonly Member[] {
-  return text.trim() === '' ? [] : [[name, checkJson(label, text)]];
-}
-
-function formatJson(value: unknown): string {
-  return value === undefined ? '' : JSON.stringify(value, null, 2);
-}
-
 interface SubmitFormProps {
-  readonly path: string;
   readonly verb: string;
   readonly fields: readonly OptionField[];
+  readonly submit: typeof submitTask;
   /** Returns the members of the request other than options. @throws RequestError */
-  readonly readMembers: () => readonly Member[];
+  readonly readWork: (form: Fields) => object;
   readonly children: ComponentChildren;
 }
 
 /** Submits the request and opens the new task. */
-function SubmitForm({ path, verb, fields, readMembers, children }: SubmitFormProps) {
-  const [errorText, setErrorText] = useState('');
-  // Sending the same body again reuses its idempotency key, so neither a double click nor a retry submits twice.
-  const last = useRef({ body: '', key: '' });
-  const send = async (form: FormData) => {
-    const options = fields.flatMap((field): readonly Member[] => {
-      const text = String(form.get(field.name) ?? '');
-      return text.trim() === '' ? [] : [[field.name, encodeOption(field, text)]];
-    });
-    const body = joinMembers([...readMembers(), ...options]);
-    if (body !== last.current.body) last.current = { body, key: createTaskId() };
-    const headers = { 'content-type': 'application/json', 'idempotency-key': last.current.key };
-    const { taskId } = await request<{ readonly taskId: string }>(path, { method: 'POST', headers, body });
-    if (location.pathname === '/submit') navigate(`/tasks/${taskId}`);
-  };
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    setErrorText('');
-    send(new FormData(event.currentTarget as HTMLFormElement)).catch((error: RequestError) =>
-      setErrorText([error.message, error.problem?.advice].filter(Boolean).join(' ')),
-    );
+function SubmitForm({ verb, fields, submit, readWork, children }: SubmitFormProps) {
+  const change = (form: Fields) => {
+    const given = fields.filter(({ name }) => form.text(name) !== '');
+    const options = given.map((field) => [field.name, parseOption(field, form.text(field.name))]);
+    return submit({ ...readWork(form), ...Object.fromEntries(options) });
   };
   return (
-    <form class="card submit-form" onSubmit={submit}>
+    <ActionForm
+      class="card submit-form"
+      verb={verb}
+      change={change}
+      onDone={({ taskId }) => navigate(`/tasks/${taskId}`)}
+    >
       {children}
       <h2>Options</h2>
       <OptionFields fields={fields} />
-      <p class="error-text message" role="alert">
-        {errorText}
-      </p>
-      <div class="actions">
-        <button type="submit" class="primary">
-          {verb}
-        </button>
-      </div>
-    </form>
+    </ActionForm>
   );
-}
-
-/** Builds a UUIDv7, the only kind of idempotency key that goes with every option. */
-function createTaskId(): string {
-  const random = Array.from(crypto.getRandomValues(new Uint8Array(18)), (byte) => (byte % 16).toString(16)).join('');
-  const digits = `${Date.now().toString(16).padStart(12, '0')}7${random.slice(0, 3)}8${random.slice(3)}`;
-  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
 interface QueueFieldProps {

@@ -14,12 +14,10 @@ import { LargeValue } from '../components/text/large-value.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
 import { shortId } from '../components/text/task-name.ts';
 import { Empty, TerminalText } from '../components/text/text.tsx';
-import { post } from '../data/api.ts';
 import { toMaskQuery } from '../data/revealed.ts';
 import { type Run, runStart, toStatusFields } from '../data/run-events.ts';
 import { findFailingItem, listItems, type RunItem } from '../data/run-items.ts';
 import { toBadgeStatus } from '../data/task-status.ts';
-import { reloadReads } from '../data/use-query.ts';
 import { useRun } from '../data/use-run.ts';
 import { type Finder, useFinder } from '../run/folded-rows.tsx';
 import { RetryDialog } from '../run/retry-dialog.tsx';
@@ -64,17 +62,12 @@ interface ReportProps {
 }
 
 function Report({ run }: ReportProps) {
-  const [notice, setNotice] = useState('');
   const { task, journal, family, workflow } = run;
   const { work, parent } = task.spec;
   const { attempts } = splitAttempts(task);
   const items = useMemo(() => listItems(run, Date.now()), [run]);
   const failing = findFailingItem(run, items);
   const finder = useFinder();
-  const finish = (text: string) => {
-    setNotice(text);
-    reloadReads();
-  };
   return (
     <article>
       <PageHeader
@@ -83,11 +76,8 @@ function Report({ run }: ReportProps) {
         status={<StatusBadge is={toBadgeStatus(toStatusFields(task), Date.now())} />}
       >
         <AuditLink object={`task:${task.taskId}`} />
-        <RunActions task={task} journal={journal} hasChildren={(family?.counts.tasks ?? 0) > 0} onDone={finish} />
+        <RunActions task={task} journal={journal} hasChildren={(family?.counts.tasks ?? 0) > 0} />
       </PageHeader>
-      <p role="status" class="notice">
-        {notice}
-      </p>
       <RunSummary task={task} errorSource={failing && <FailingStepLink item={failing} finder={finder} />} />
       <RevealButton run={run} />
       <Result task={task} />
@@ -182,14 +172,9 @@ function RunTimeline({ run, items, finder }: TimelineProps) {
       </Timeline>
       {workflow && from !== undefined && (
         <RetryDialog
-          taskId={task.taskId}
+          task={task}
           initial={{ from }}
           steps={workflow.steps.filter(({ undoes }) => undoes === undefined)}
-          onSubmit={(flags) =>
-            post(`/tasks/${task.taskId}/retry`, flags)
-              .then(() => setFrom(undefined))
-              .then(reloadReads)
-          }
           onClose={() => setFrom(undefined)}
         />
       )}

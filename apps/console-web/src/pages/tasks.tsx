@@ -5,13 +5,14 @@ import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
-import { mayChange, type Selection, TaskTable } from '../components/tables/task-table.tsx';
+import { mayChange, TaskTable } from '../components/tables/task-table.tsx';
+import { useSelection } from '../components/tables/use-selection.ts';
 import { Copyable, Empty, Time } from '../components/text/text.tsx';
 import { GoToTime } from '../components/time/go-to-time.tsx';
 import { address, FILTER_NAMES, type Filter, filterFromQuery, tasksHref, toQuery } from '../data/address.ts';
 import { pushedOut, stabilizeRows } from '../data/stable-rows.ts';
 import { useStore } from '../data/store.ts';
-import { type Read, reloadReads, useQuery } from '../data/use-query.ts';
+import { type Read, useQuery } from '../data/use-query.ts';
 import { BulkActions } from '../task-list/bulk-actions.tsx';
 import { Filters } from '../task-list/filters.tsx';
 import { StatusTabs } from '../task-list/status-tabs.tsx';
@@ -28,13 +29,9 @@ export function TasksPage() {
   const path = `/tasks?${words}&limit=${PAGE}${before ? `&before=${encodeURIComponent(before)}` : ''}`;
   const read = useQuery<TaskPage>(path);
   const { page, newer, show } = useStableRows(path, read);
-  const { selected, select } = useSelection(path);
+  const selection = useSelection(path, page?.tasks);
   const hasTasks =
     page === undefined || page.tasks.some(mayChange) || (page.tasks.length > 0 && !!(page.next ?? before));
-  const finish = () => {
-    select([...selected], 'remove');
-    reloadReads();
-  };
   return (
     <>
       <PageHeader title="Tasks">
@@ -43,7 +40,7 @@ export function TasksPage() {
       <StatusTabs filter={filter} />
       <div class="list-tools">
         <Filters filter={filter} />
-        <BulkActions filter={filter} hasTasks={hasTasks} selected={selected} onDone={finish} />
+        <BulkActions filter={filter} hasTasks={hasTasks} selection={selection} />
       </div>
       {read.is === 'ready' ? <Completeness of={read.data} /> : <Pending of={read} />}
       {newer > 0 && before === null && (
@@ -58,7 +55,7 @@ export function TasksPage() {
       )}
       {page?.tasks.length === 0 && <EmptyPage filter={filter} before={before} next={page.next} />}
       {page !== undefined && page.tasks.length > 0 && (
-        <TaskTable tasks={page.tasks} filter={filter} selection={{ selected, select }} />
+        <TaskTable tasks={page.tasks} filter={filter} selection={selection} />
       )}
       <nav class="pager" aria-label="Pagination">
         <a class="button quiet" href={`/api/v1${tasksHref(filter)}`} target="_blank" rel="noreferrer">
@@ -78,20 +75,6 @@ export function TasksPage() {
       </nav>
     </>
   );
-}
-
-const NONE: ReadonlySet<string> = new Set();
-
-/** Tracks the selected tasks. The selection is cleared when the list changes. */
-function useSelection(path: string): Selection {
-  const [selection, setSelection] = useState({ path, ids: NONE });
-  const on = (now: typeof selection) => (now.path === path ? now.ids : NONE);
-  const select: Selection['select'] = (taskIds, how) =>
-    setSelection((now) => {
-      const others = [...on(now)].filter((taskId) => !taskIds.includes(taskId));
-      return { path, ids: new Set(how === 'add' ? [...others, ...taskIds] : others) };
-    });
-  return { selected: on(selection), select };
 }
 
 /** Keeps the displayed rows in place while newer tasks arrive. */

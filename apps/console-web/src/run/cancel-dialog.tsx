@@ -1,46 +1,39 @@
-import { useState } from 'preact/hooks';
-import { FormDialog } from '../components/dialogs/form-dialog.tsx';
-import { shellWord } from '../components/dialogs/shell-word.ts';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
+import { cancelTask } from '../data/changes.ts';
 
 interface Props {
   readonly taskId: string;
   /** Whether the task may have clean-up steps. */
   readonly isDurable: boolean;
-  readonly onSubmit: (body: object) => Promise<void>;
   readonly onClose: () => void;
 }
 
 /** Cancels a task that has children or steps. */
-export function CancelDialog({ taskId, isDurable, onSubmit, onClose }: Props) {
-  const [cascade, setCascade] = useState(false);
-  const [force, setForce] = useState(false);
-  const [typed, setTyped] = useState('');
-  const reason = typed.trim();
-  const flags = [cascade && '--cascade', force && '--force', reason && `--reason ${shellWord(reason)}`].filter(Boolean);
+export function CancelDialog({ taskId, isDurable, onClose }: Props) {
   return (
-    <FormDialog
+    <ActionDialog
       title="Cancel this task?"
       verb="Cancel task"
       dismiss="Keep task"
-      command={['reeve tasks cancel', taskId, ...flags].join(' ')}
-      onSubmit={() => onSubmit({ ...(cascade && { cascade }), ...(force && { force }), ...(reason && { reason }) })}
+      change={({ text, optional }) =>
+        cancelTask(taskId, { cascade: text('cascade') !== '', force: text('force') !== '', reason: optional('reason') })
+      }
       onClose={onClose}
     >
-      {isDurable && <p>Its attached children are cancelled too, and its clean-up steps still run.</p>}
       <label class="field">
         Reason (optional)
-        <input value={typed} autocomplete="off" onInput={({ currentTarget }) => setTyped(currentTarget.value)} />
+        <input name="reason" autocomplete="off" />
       </label>
       <label class="choice">
-        <input type="checkbox" checked={cascade} onChange={() => setCascade(!cascade)} />
+        <input type="checkbox" name="cascade" />
         Also cancel all descendants, except detached ones
       </label>
       {isDurable && (
         <label class="choice">
-          <input type="checkbox" checked={force} onChange={() => setForce(!force)} />
+          <input type="checkbox" name="force" />
           Skip the clean-up steps
         </label>
       )}
-    </FormDialog>
+    </ActionDialog>
   );
 }

@@ -1,28 +1,33 @@
-import type { PlannedCall, RetryFlags, RetryResult } from '@reeve/sdk';
-import { useEffect, useState } from 'preact/hooks';
-import { toRetryFlags } from '../components/dialogs/change-command.ts';
-import { FormDialog } from '../components/dialogs/form-dialog.tsx';
-import { post, RequestError } from '../data/api.ts';
+import type { PlannedCall, RetryFlags, RetryResult, TaskReport } from '@reeve/sdk';
+import { useState } from 'preact/hooks';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
+import { usePlan } from '../components/actions/use-action.ts';
+import { numberText } from '../components/text/format.ts';
+import { navigate } from '../data/address.ts';
+import { retryTask } from '../data/changes.ts';
 
 const NAMED_MAX = 10;
+/** The server lists no more calls than this. */
+const LISTED_MAX = 100;
 
 interface Props {
-  readonly taskId: string;
-  readonly isArchived?: boolean | undefined;
+  readonly task: TaskReport;
   /** The flags with which the dialog opens. */
   readonly initial: RetryFlags;
   /** The steps from which the task can be repeated. */
   readonly steps: readonly { readonly name: string; readonly release?: string | undefined }[];
-  readonly onSubmit: (flags: RetryFlags) => Promise<void>;
   readonly onClose: () => void;
 }
 
 /** Shows the plan of a retry, or why it is refused, and the flags that change it. */
-export function RetryDialog({ taskId, isArchived, initial, steps, onSubmit, onClose }: Props) {
+export function RetryDialog({ task, initial, steps, onClose }: Props) {
+  // The plan is for this run, also if another user retries the task meanwhile.
+  const [{ taskId, status, archived: isArchived }] = useState(task);
   const [flags, setFlags] = useState(initial);
-  const plan = usePlan(taskId, flags);
+  const change = retryTask({ taskId, finishedAt: status?.finishedAt }, flags);
+  const plan = usePlan<RetryResult>(change);
   const { from, fresh, force } = flags;
-  const needsForce = plan instanceof RequestError && plan.problem.reason === 'undo_not_run';
+  const needsForce = plan.error?.problem.reason === 'undo_not_run';
   const modes: readonly (readonly [string, RetryFlags])[] = [
     ['Resume where it failed', {}],
     ['Resume, and keep the later results', { keep: true }],
@@ -32,12 +37,12 @@ export function RetryDialog({ taskId, isArchived, initial, steps, onSubmit, onCl
   ];
   const [chosen] = Object.keys(flags).filter((name) => name !== 'force');
   return (
-    <FormDialog
+    <ActionDialog
       title={fresh ? 'Retry from start?' : from === undefined ? 'Retry?' : `Retry from step ${from}?`}
       verb={fresh ? 'Retry from start' : 'Retry'}
-      command={[`reeve tasks retry ${taskId}`, ...toRetryFlags(flags)].join(' ')}
-      isReady={plan !== undefined && !(plan instanceof Error)}
-      onSubmit={() => onSubmit(flags)}
+      change={() => change}
+      plan={plan}
+      onDone={({ newTaskId }) => (newTaskId === undefined ? onClose() : navigate(`/tasks/${newTaskId}`))}
       onClose={onClose}
     >
       {isArchived && <p>This task is archived, so it runs as a new task. All its work is repeated.</p>}
@@ -59,58 +64,37 @@ export function RetryDialog({ taskId, isArchived, initial, steps, onSubmit, onCl
           </select>
         </label>
       )}
-      <Plan taskId={taskId} plan={plan} />
+      {plan.isReady && plan.data && <Plan plan={plan.data} />}
       {(needsForce || force) && (
         <label class="choice">
           <input type="checkbox" checked={force === true} onChange={() => setFlags({ ...flags, force: !force })} />
           Repeat the work although its undo has not completed
         </label>
       )}
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
-/** Undefined until the dry run with these flags has answered. */
-function usePlan(taskId: string, flags: RetryFlags): RetryResult | Error | undefined {
-  const [answer, setAnswer] = useState<{ readonly flags: RetryFlags; readonly plan: RetryResult | Error }>();
-  useEffect(() => {
-    let isStale = false;
-    const show = (plan: RetryResult | Error) => isStale || setAnswer({ flags, plan });
-    void post<RetryResult>(`/tasks/${taskId}/retry`, { ...flags, dryRun: true }).then(show, show);
-    return () => {
-      isStale = true;
-    };
-  }, [taskId, flags]);
-  return answer?.flags === flags ? answer.plan : undefined;
-}
-
-function Plan({ taskId, plan }: { readonly taskId: string; readonly plan: RetryResult | Error | undefined }) {
-  if (plan === undefined) return null;
-  if (plan instanceof Error)
-    return (
-      <p class="error-text" role="alert">
-        {plan.message} {plan instanceof RequestError && plan.problem.advice}
-      </p>
-    );
+function Plan({ plan: { taskId, reopen, discard, kept } }: { readonly plan: RetryResult }) {
   return (
     <>
-      <Calls taskId={taskId} intro="Runs again:" calls={plan.reopen} />
-      <Calls taskId={taskId} intro="Is discarded, and runs again if the task comes to it:" calls={plan.discard} />
-      <Calls taskId={taskId} intro="Keeps its result, although it follows a step that runs again:" calls={plan.kept} />
+      <Calls taskId={taskId} intro="Runs again:" calls={reopen} />
+      <Calls taskId={taskId} intro="Is discarded, and runs again if the task comes to it:" calls={discard} />
+      <Calls taskId={taskId} intro="Keeps its result, although it follows a step that runs again:" calls={kept} />
     </>
   );
 }
 
-function Calls({
-  taskId,
-  intro,
-  calls,
-}: {
+interface CallsProps {
   readonly taskId: string;
   readonly intro: string;
   readonly calls: readonly PlannedCall[];
-}) {
+}
+
+function Calls({ taskId, intro, calls }: CallsProps) {
   if (calls.length === 0) return null;
+  const others = calls.slice(NAMED_MAX);
+  const succeeded = others.filter(({ state }) => state === 'succeeded').length;
   return (
     <>
       <p>{intro}</p>
@@ -118,10 +102,16 @@ function Calls({
         {calls.slice(0, NAMED_MAX).map((call) => (
           <li key={`${call.taskId} ${call.name}`}>
             <strong>{call.name}</strong> {call.renewed && '(new key) '}
+            {call.state === 'succeeded' && 'has already succeeded '}
             {call.taskId !== taskId && <a href={`/tasks/${call.taskId}`}>in a child task</a>}
           </li>
         ))}
-        {calls.length > NAMED_MAX && <li>and more</li>}
+        {others.length > 0 && (
+          <li>
+            and {calls.length >= LISTED_MAX && 'at least '}
+            {numberText(others.length)} more{succeeded > 0 && `, of which ${numberText(succeeded)} already succeeded`}
+          </li>
+        )}
       </ul>
     </>
   );

@@ -1,9 +1,12 @@
 import type { RetryFlags, TaskReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
+import { ActionButton } from '../components/actions/action-button.tsx';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { isWorkflow } from '../components/text/task-name.ts';
 import { navigate } from '../data/address.ts';
-import { post, type RequestError } from '../data/api.ts';
+import type { RequestError } from '../data/api.ts';
+import { cancelTask, deleteTask, retryTask, startTask } from '../data/changes.ts';
 import { earliestStart, type Journal, userSteps } from '../data/run-events.ts';
 import { may } from '../data/session.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
@@ -11,45 +14,24 @@ import { RerunDialog } from './rerun-dialog.tsx';
 import { RetryDialog } from './retry-dialog.tsx';
 import { SignalDialog } from './signal-dialog.tsx';
 
-const CONFIRMATIONS = {
-  retry: 'Retry submitted.',
-  cancel: 'Cancellation requested.',
-  start: 'The task will start as soon as a worker is free.',
-};
-
 interface Props {
   readonly task: TaskReport;
   readonly journal: Journal | undefined;
   readonly hasChildren: boolean;
-  /** Called after each action, with its confirmation or its error. */
-  readonly onDone: (notice: string) => void;
 }
 
 /** The actions that apply to a task in its current state. An action with options opens a dialog. */
-export function RunActions({ task, journal, hasChildren, onDone }: Props) {
-  const [dialog, setDialog] = useState<'cancel' | 'signal' | 'rerun' | RetryFlags>();
+export function RunActions({ task, journal, hasChildren }: Props) {
+  const [dialog, setDialog] = useState<'cancel' | 'signal' | 'rerun' | 'delete' | RetryFlags>();
   const { taskId, state, status, spec, retry } = task;
   const queues = [spec.queue];
   const close = () => setDialog(undefined);
-  const finish = (notice: string) => {
-    close();
-    onDone(notice);
+  const offerFlags = ({ problem: { code, reason } }: RequestError) => {
+    if (code === 'task_not_resumable') setDialog({ fresh: true });
+    const hasFlags = code === 'retry_refused' && reason !== 'not_root';
+    if (hasFlags) setDialog({});
+    return hasFlags;
   };
-  const change = async (what: keyof typeof CONFIRMATIONS, body?: object) => {
-    const { newTaskId } = await post<{ readonly newTaskId?: string }>(`/tasks/${taskId}/${what}`, body);
-    if (newTaskId === undefined) return finish(CONFIRMATIONS[what]);
-    close();
-    navigate(`/tasks/${newTaskId}`);
-  };
-  const fail = ({ problem, message }: RequestError) => {
-    if (problem.code === 'retry_refused' && problem.reason !== 'not_root') return setDialog({});
-    if (problem.code === 'task_not_resumable') setDialog({ fresh: true });
-    onDone(message);
-  };
-  const immediately = (what: keyof typeof CONFIRMATIONS) => ({
-    onClick: () => void change(what).catch(fail),
-    'data-acts': 'immediately' as const,
-  });
   const steps = userSteps(journal);
   const starts = isWorkflow(spec.work) ? [] : steps.filter(({ undoes }) => undoes === undefined);
   const { waits = [] } = task;
@@ -59,20 +41,22 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
   return (
     <>
       {status && !task.archived && !(isDurable && state === 'succeeded') && (
-        <GuardedButton
+        <ActionButton
           queues={queues}
           look={state === 'succeeded' ? 'secondary' : 'primary'}
           data-key="r"
-          {...immediately('retry')}
+          change={() => retryTask({ taskId, finishedAt: status.finishedAt })}
+          onDone={({ newTaskId }) => newTaskId && navigate(`/tasks/${newTaskId}`)}
+          onRefused={offerFlags}
         >
           Retry
-        </GuardedButton>
+        </ActionButton>
       )}
       <RepeatButtons task={task} hasSteps={steps.length > 0} lastStep={starts.at(-1)?.name} onClick={setDialog} />
       {isDelayed && (
-        <GuardedButton queues={queues} look="primary" data-key="s" {...immediately('start')}>
+        <ActionButton queues={queues} look="primary" data-key="s" change={() => startTask(taskId)}>
           Run now
-        </GuardedButton>
+        </ActionButton>
       )}
       {!status &&
         (isWorkflow(spec.work) ? waits.length > 0 || hasSignalStep(spec.work as WorkflowCall) : isDurable) && (
@@ -85,41 +69,44 @@ export function RunActions({ task, journal, hasChildren, onDone }: Props) {
             Send signal…
           </GuardedButton>
         )}
-      {!status && (
-        <GuardedButton
-          queues={queues}
-          data-key="c"
-          {...(hasCancelOptions ? { onClick: () => setDialog('cancel') } : immediately('cancel'))}
-        >
-          Cancel task{hasCancelOptions && '…'}
+      {!status && hasCancelOptions && (
+        <GuardedButton queues={queues} data-key="c" onClick={() => setDialog('cancel')}>
+          Cancel task…
         </GuardedButton>
+      )}
+      {!status && !hasCancelOptions && (
+        <ActionButton queues={queues} data-key="c" change={() => cancelTask(taskId)}>
+          Cancel task
+        </ActionButton>
       )}
       {mayRerun(task) && (
         <GuardedButton queues={queues} needs="submit" onClick={() => setDialog('rerun')}>
           Edit and rerun…
         </GuardedButton>
       )}
-      {dialog === 'cancel' && (
-        <CancelDialog
-          taskId={taskId}
-          isDurable={isDurable}
-          onSubmit={(body) => change('cancel', body)}
-          onClose={close}
-        />
+      {status && (
+        <GuardedButton queues={queues} onClick={() => setDialog('delete')}>
+          Delete…
+        </GuardedButton>
       )}
-      {typeof dialog === 'object' && (
-        <RetryDialog
-          taskId={taskId}
-          isArchived={task.archived}
-          initial={dialog}
-          steps={starts}
-          onSubmit={(flags) => change('retry', flags)}
-          onClose={close}
-        />
-      )}
-      {dialog === 'signal' && <SignalDialog taskId={taskId} waits={waits} onSent={finish} onClose={close} />}
+      {dialog === 'cancel' && <CancelDialog taskId={taskId} isDurable={isDurable} onClose={close} />}
+      {typeof dialog === 'object' && <RetryDialog task={task} initial={dialog} steps={starts} onClose={close} />}
+      {dialog === 'signal' && <SignalDialog taskId={taskId} waits={waits} onClose={close} />}
+      {dialog === 'delete' && <DeleteDialog taskId={taskId} onClose={close} />}
       {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
     </>
+  );
+}
+
+function DeleteDialog({ taskId, onClose }: { readonly taskId: string; readonly onClose: () => void }) {
+  return (
+    <ActionDialog
+      title="Delete this task with its payload, result and log?"
+      verb="Delete"
+      change={() => deleteTask(taskId)}
+      onDone={() => navigate('/tasks', 'replace')}
+      onClose={onClose}
+    />
   );
 }
 

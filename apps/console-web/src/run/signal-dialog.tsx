@@ -1,19 +1,18 @@
 import type { OpenWait } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
-import { FormDialog } from '../components/dialogs/form-dialog.tsx';
-import { shellWord } from '../components/dialogs/shell-word.ts';
-import { post } from '../data/api.ts';
-import { parsePayload } from '../data/parse-payload.ts';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
+import { createKey } from '../components/actions/use-action.ts';
+import { signalTask } from '../data/changes.ts';
+import { parseJson } from '../data/parse-json.ts';
 
 interface Props {
   readonly taskId: string;
   readonly waits: readonly OpenWait[];
-  readonly onSent: (notice: string) => void;
   readonly onClose: () => void;
 }
 
 /** Sends a signal to a durable task or workflow. */
-export function SignalDialog({ taskId, waits: current, onSent, onClose }: Props) {
+export function SignalDialog({ taskId, waits: current, onClose }: Props) {
   // If another user answers first, this signal must not go to the wait that the task opens next.
   const [waits] = useState(current);
   const [waitName, setWaitName] = useState(waits[0]?.name ?? '');
@@ -25,24 +24,21 @@ export function SignalDialog({ taskId, waits: current, onSent, onClose }: Props)
     setWaitName(selected);
     if (signals?.includes(typedName) === false) setName(signals[0] ?? '');
   };
-  const [typedPayload, setPayload] = useState('');
-  // Sending again after a lost response must not deliver the signal twice.
-  const [id] = useState(() => `console-${crypto.getRandomValues(new Uint32Array(3)).join('-')}`);
-  const [name, payload] = [typedName.trim(), typedPayload.trim()];
-  const send = async () => {
-    const body = { id, ...(wait && { wait }), ...(payload && { payload: parsePayload(payload) }) };
-    await post(`/tasks/${taskId}/signals/${encodeURIComponent(name)}`, body);
-    onSent(`Signal "${name}" sent.`);
-  };
-  const flag = payload && ` --payload ${shellWord(payload.replaceAll(/(?<!\s)\s*\n\s*/g, ' '))}`;
-  const waitFlag = wait === undefined ? '' : ` --wait ${shellWord(wait.name)}`;
+  // Without a wait or an id, a task refuses a second signal of one name.
+  const [id] = useState(createKey);
+  const name = typedName.trim();
   return (
-    <FormDialog
+    <ActionDialog
       title="Send signal"
       verb="Send signal"
-      command={name && `reeve tasks signal ${taskId} ${shellWord(name)}${waitFlag}${flag}`}
+      change={({ text }) =>
+        signalTask(taskId, name, {
+          id: wait ? undefined : id,
+          wait,
+          payload: parseJson('The payload', text('payload')),
+        })
+      }
       isReady={name !== ''}
-      onSubmit={send}
       onClose={onClose}
     >
       {waits.length > 0 && (
@@ -78,13 +74,8 @@ export function SignalDialog({ taskId, waits: current, onSent, onClose }: Props)
       </p>
       <label class="field">
         Payload (JSON, optional)
-        <textarea
-          rows={5}
-          spellcheck={false}
-          value={typedPayload}
-          onInput={({ currentTarget }) => setPayload(currentTarget.value)}
-        />
+        <textarea rows={5} spellcheck={false} name="payload" />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }

@@ -1,9 +1,13 @@
+import type { TaskSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { ActionButton } from '../components/actions/action-button.tsx';
+import { ActionDialog } from '../components/actions/action-dialog.tsx';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { type PendingChange, pendingChange } from '../components/dialogs/change-dialog.tsx';
+import type { Selection } from '../components/tables/use-selection.ts';
 import { countText } from '../components/text/format.ts';
 import type { Filter } from '../data/address.ts';
-import { post } from '../data/api.ts';
+import { cancelSelected, retrySelected } from '../data/changes.ts';
 import { listQueues } from '../data/operable.ts';
 import { findLimit } from '../data/session.ts';
 
@@ -21,24 +25,14 @@ interface Props {
   /** Whether the filter may match a task that the user can change. */
   readonly hasTasks: boolean;
   readonly filter: Filter;
-  readonly selected: ReadonlySet<string>;
-  readonly onDone: () => void;
+  readonly selection: Selection;
 }
 
 /** Actions on the selected tasks, or on all tasks that match a filter. The unfiltered list offers none. */
-export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
-  const [notice, setNotice] = useState('');
-  const each = async (what: 'retry' | 'cancel') => {
-    const results = await Promise.allSettled([...selected].map((taskId) => post(`/tasks/${taskId}/${what}`)));
-    const skipped = results.filter(({ status }) => status === 'rejected').length;
-    const done = results.length - skipped;
-    const summary = `${what === 'retry' ? 'Retried' : 'Cancelled'} ${countText(done, 'task')}.`;
-    const failure = results.find((result) => result.status === 'rejected')?.reason as Error | undefined;
-    setNotice(failure === undefined ? summary : `${summary} ${skipped} skipped: ${failure.message}`);
-    onDone();
-  };
+export function BulkActions({ filter, hasTasks, selection }: Props) {
   const states = 'phase' in filter || 'awaitingSignal' in filter ? ['waiting'] : filter.state && [filter.state].flat();
-  const isOffered = selected.size === 0 && hasTasks && Object.keys(filter).some((name) => name !== 'rootsOnly');
+  const isOffered =
+    selection.selected.length === 0 && hasTasks && Object.keys(filter).some((name) => name !== 'rootsOnly');
   // Only a task without attempts can be moved.
   const haveAttempts = 'awaitingSignal' in filter || filter.phase === 'sleeping' || filter.phase === 'retrying';
   // A move needs the right in both queues.
@@ -48,17 +42,7 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
   );
   return (
     <div class="row-actions">
-      <span role="status">{notice}</span>
-      {selected.size > 0 && (
-        <>
-          <GuardedButton queues="any" onClick={() => void each('retry')} data-key="r" data-acts="immediately">
-            Retry {selected.size} selected
-          </GuardedButton>
-          <GuardedButton queues="any" onClick={() => void each('cancel')} data-key="c" data-acts="immediately">
-            Cancel {selected.size} selected
-          </GuardedButton>
-        </>
-      )}
+      <SelectionActions {...selection} />
       {offered.map(({ do: what, verb, key }) => (
         <GuardedButton
           key={what}
@@ -70,5 +54,50 @@ export function BulkActions({ filter, hasTasks, selected, onDone }: Props) {
         </GuardedButton>
       ))}
     </div>
+  );
+}
+
+/** Each button covers the selected tasks that it applies to. Succeeded tasks run again only after a confirmation. */
+function SelectionActions({ selected, select }: Selection) {
+  const [repeated, setRepeated] = useState<readonly TaskSummary[]>();
+  const unfinished = selected.filter(({ finishedAt }) => finishedAt === undefined);
+  const succeeded = selected.filter(({ state }) => state === 'succeeded');
+  const failed = selected.filter((task) => !unfinished.includes(task) && !succeeded.includes(task));
+  const deselect = (tasks: readonly TaskSummary[]) =>
+    select(
+      tasks.map(({ taskId }) => taskId),
+      'remove',
+    );
+  return (
+    <>
+      {failed.length > 0 && (
+        <ActionButton queues="any" data-key="r" change={() => retrySelected(failed)} onDone={() => deselect(failed)}>
+          Retry {failed.length} selected
+        </ActionButton>
+      )}
+      {succeeded.length > 0 && (
+        <GuardedButton queues="any" data-key="r" onClick={() => setRepeated(succeeded)}>
+          Retry {succeeded.length} succeeded…
+        </GuardedButton>
+      )}
+      {unfinished.length > 0 && (
+        <ActionButton
+          queues="any"
+          data-key="c"
+          change={() => cancelSelected(unfinished)}
+          onDone={() => deselect(unfinished)}
+        >
+          Cancel {unfinished.length} selected
+        </ActionButton>
+      )}
+      {repeated && (
+        <ActionDialog
+          title={`Run ${countText(repeated.length, 'succeeded task')} again?`}
+          verb="Retry"
+          change={() => retrySelected(repeated)}
+          onClose={() => setRepeated(undefined)}
+        />
+      )}
+    </>
   );
 }

@@ -1,6 +1,5 @@
 import type { HostSettings } from '@reeve/console/answers';
-import { changeHost } from '../../data/host-changes.ts';
-import { shellWord } from '../dialogs/shell-word.ts';
+import { drainHost } from '../../data/changes.ts';
 import { countText } from '../text/format.ts';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
 
@@ -19,7 +18,7 @@ export function DrainButton({ host, onConfirm }: Props) {
       isHeld={host.drain !== undefined}
       letter="d"
       onConfirm={onConfirm}
-      onResume={() => changeHost(host, { drain: false })}
+      resume={() => drainHost(host, false)}
     />
   );
 }
@@ -43,13 +42,7 @@ export function DrainDialog({
   onClose,
 }: Draining & { readonly onClose: () => void }) {
   return (
-    <HoldDialog
-      verb="Drain"
-      what={`host ${host}`}
-      command={`reeve hosts drain ${shellWord(host)}`}
-      onHold={(drain) => changeHost({ host }, { drain })}
-      onClose={onClose}
-    >
+    <HoldDialog verb="Drain" what={`host ${host}`} hold={(why) => drainHost({ host }, why)} onClose={onClose}>
       <p>
         Workers on this host receive no new tasks until you resume it.{' '}
         {tasks > 0 && `${countText(tasks, 'assigned task')} will finish.`}

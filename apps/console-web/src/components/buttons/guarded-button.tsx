@@ -3,7 +3,7 @@ import { liveState, overview } from '../../data/live.ts';
 import { may, type Queues, type Right } from '../../data/session.ts';
 import { useStore } from '../../data/store.ts';
 
-interface Props {
+export interface GuardedButtonProps {
   readonly children: ComponentChildren;
   readonly onClick: () => void;
   /** Required right. Default: `operate`. */
@@ -13,14 +13,15 @@ interface Props {
   readonly look?: 'primary' | 'secondary' | 'quiet';
   /** Accessible name, where the visible text lacks context. */
   readonly label?: string;
+  readonly isBusy?: boolean;
   readonly 'data-key'?: string;
   /** Marks an action without confirmation. Its shortcut only focuses the button, to guard against stray keys. */
   readonly 'data-acts'?: 'immediately' | undefined;
 }
 
 /** A button for a write action. Without the right it is absent. While offline, it stays visible and explains why. */
-export function GuardedButton(props: Props) {
-  const { children, onClick, look = 'secondary', needs = 'operate', queues, label, ...rest } = props;
+export function GuardedButton(props: GuardedButtonProps) {
+  const { children, onClick, look = 'secondary', needs = 'operate', queues, label, isBusy = false, ...rest } = props;
   const [how, known] = [useStore(liveState), useStore(overview)];
   if (!may(needs, queues)) return null;
   const disabledReason = how.is === 'away' || known?.away !== undefined ? 'Offline. Reconnecting…' : undefined;
@@ -28,7 +29,8 @@ export function GuardedButton(props: Props) {
     <button
       type="button"
       class={look}
-      aria-disabled={disabledReason !== undefined}
+      data-guarded
+      aria-disabled={isBusy || disabledReason !== undefined}
       title={disabledReason}
       aria-label={label && (disabledReason === undefined ? label : `${label}. ${disabledReason}`)}
       onClick={() => disabledReason === undefined && onClick()}

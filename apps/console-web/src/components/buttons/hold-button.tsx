@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import type { Change } from '../../data/changes.ts';
 import type { Queues } from '../../data/session.ts';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
+import { ActionButton } from '../actions/action-button.tsx';
+import { ActionDialog } from '../actions/action-dialog.tsx';
 import { GuardedButton } from './guarded-button.tsx';
 
 /** A resource that can be paused or drained. */
@@ -19,16 +20,11 @@ interface ButtonProps extends Holdable {
   readonly letter: string;
   /** Opens the confirmation dialog. */
   readonly onConfirm: () => void;
-  readonly onResume: () => Promise<void>;
+  readonly resume: () => Change;
 }
 
 /** Pauses or drains a resource, or resumes it. */
-export function HoldButton({ verb, what, isHeld, queues, letter, onConfirm, onResume }: ButtonProps) {
-  const [errorText, setErrorText] = useState('');
-  const resume = () => {
-    setErrorText('');
-    onResume().catch((error: unknown) => setErrorText((error as Error).message));
-  };
+export function HoldButton({ verb, what, isHeld, queues, letter, onConfirm, resume }: ButtonProps) {
   if (!isHeld) {
     return (
       <GuardedButton queues={queues} label={`${verb} ${what}`} data-key={letter} onClick={onConfirm}>
@@ -37,44 +33,33 @@ export function HoldButton({ verb, what, isHeld, queues, letter, onConfirm, onRe
     );
   }
   return (
-    <>
-      <GuardedButton
-        queues={queues}
-        look="primary"
-        label={`Resume ${what}`}
-        data-key={letter}
-        data-acts="immediately"
-        onClick={resume}
-      >
-        Resume
-      </GuardedButton>
-      {errorText && <span class="error-text">{errorText}</span>}
-    </>
+    <ActionButton queues={queues} look="primary" label={`Resume ${what}`} data-key={letter} change={resume}>
+      Resume
+    </ActionButton>
   );
 }
 
 interface DialogProps extends Holdable {
-  readonly command: string;
-  readonly onHold: (hold: { readonly reason?: string }) => Promise<void>;
+  readonly hold: (why: { readonly reason: string | undefined }) => Change;
   readonly onClose: () => void;
   /** Explains the effect. */
   readonly children: ComponentChildren;
 }
 
 /** Confirms a pause or drain, with an optional reason. */
-export function HoldDialog({ verb, what, command, onHold, onClose, children }: DialogProps) {
-  const hold = async (form: FormData) => {
-    const reason = String(form.get('reason')).trim();
-    await onHold(reason === '' ? {} : { reason });
-    onClose();
-  };
+export function HoldDialog({ verb, what, hold, onClose, children }: DialogProps) {
   return (
-    <FormDialog title={`${verb} ${what}?`} verb={verb} command={command} onSubmit={hold} onClose={onClose}>
+    <ActionDialog
+      title={`${verb} ${what}?`}
+      verb={verb}
+      change={({ optional }) => hold({ reason: optional('reason') })}
+      onClose={onClose}
+    >
       {children}
       <label class="field">
         Reason (optional)
         <input name="reason" maxLength={500} autocomplete="off" />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }

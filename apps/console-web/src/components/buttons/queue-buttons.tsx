@@ -1,9 +1,10 @@
 import type { QueueSummary } from '@reeve/console/answers';
 import { formatDuration, parseDuration } from '@reeve/console/moment';
 import { RequestError } from '../../data/api.ts';
-import { changeQueue } from '../../data/queue-changes.ts';
+import { limitQueue, pauseQueue, setLatencyThreshold } from '../../data/changes.ts';
 import { Store, useStore } from '../../data/store.ts';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { Fields } from '../actions/action-form.tsx';
 import { LimitDialog } from '../dialogs/limit-dialog.tsx';
 import { GuardedButton } from './guarded-button.tsx';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
@@ -30,7 +31,7 @@ export function PauseButton({ queue }: Props) {
       isHeld={queue.paused !== undefined}
       letter="p"
       onConfirm={() => openDialog.set({ about: 'pause', queue })}
-      onResume={() => changeQueue(queue, { paused: false })}
+      resume={() => pauseQueue(queue, false)}
     />
   );
 }
@@ -71,13 +72,7 @@ export function QueueDialog() {
 
 function PauseDialog({ queue }: Props) {
   return (
-    <HoldDialog
-      verb="Pause"
-      what={`queue ${queue.queue}`}
-      command={`reeve queues pause ${queue.queue}`}
-      onHold={(paused) => changeQueue(queue, { paused })}
-      onClose={close}
-    >
+    <HoldDialog verb="Pause" what={`queue ${queue.queue}`} hold={(why) => pauseQueue(queue, why)} onClose={close}>
       <p>No task in this queue starts until you resume it. Running tasks continue.</p>
     </HoldDialog>
   );
@@ -90,8 +85,7 @@ function QueueLimitDialog({ queue }: Props) {
       what={`queue ${name}`}
       label="Maximum concurrent tasks. Leave empty for no limit."
       now={now}
-      commandWith={(limit) => `reeve queues set ${name} --limit ${limit}`}
-      onLimit={(limit) => changeQueue(queue, { limit })}
+      change={(limit) => limitQueue(queue, limit)}
       onClose={close}
     />
   );
@@ -99,31 +93,23 @@ function QueueLimitDialog({ queue }: Props) {
 
 function LatencyThresholdDialog({ queue }: Props) {
   const { queue: name, lateMs } = queue;
-  const save = async (form: FormData) => {
-    const text = String(form.get('late'));
-    const ms = text.trim() === '' ? false : parseDuration(text);
+  const change = (fields: Fields) => {
+    const text = fields.text('late');
+    const ms = text === '' ? false : parseDuration(text);
     if (ms === undefined || ms === 0)
       throw new RequestError({
         detail: `Invalid duration "${text}". Use a number with a unit, such as 30s, 5m or 2h.`,
       });
-    await changeQueue(queue, { lateMs: ms });
-    close();
+    return setLatencyThreshold(queue, ms);
   };
   const now = lateMs === undefined ? undefined : formatDuration(lateMs);
-  const command = `reeve queues set ${name} --late ${now ?? '5m'}`;
   return (
-    <FormDialog
-      title={`Latency threshold for queue ${name}`}
-      verb="Save"
-      command={command}
-      onSubmit={save}
-      onClose={close}
-    >
+    <ActionDialog title={`Latency threshold for queue ${name}`} verb="Save" change={change} onClose={close}>
       <p>When the oldest ready task has waited longer than this, the overview and notifications report a problem.</p>
       <label class="field">
         Duration, such as 30s, 5m or 2h (default: 5m)
         <input name="late" autocomplete="off" defaultValue={now} />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }

@@ -1,12 +1,13 @@
 import type { Backfill } from '@reeve/console/answers';
 import type { ScheduleReport } from '@reeve/sdk';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
-import { post } from '../../data/api.ts';
+import { backfillSchedule } from '../../data/changes.ts';
 import { useStore } from '../../data/store.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import { usePlan } from '../actions/use-action.ts';
 import { clockText, countText, numberText, zone } from '../text/format.ts';
-import { Dialog } from './dialog.tsx';
-import { Close, FormDialog } from './form-dialog.tsx';
+import { Close, Dialog } from './dialog.tsx';
 
 const DAY_MS = 24 * 3_600_000;
 /** Debounce delay for the preview request. */
@@ -30,8 +31,10 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
   const [span, setSpan] = useState(() => yesterdayIn(timeZone));
   const [parallel, setParallel] = useState('');
   const [done, setDone] = useState<Backfill>();
-  const path = `/schedules/${encodeURIComponent(name)}/backfill`;
-  const preview = usePreview(path, span);
+  const change = backfillSchedule(name, { ...span, ...(parallel !== '' && { parallel: Number(parallel) }) });
+  const plan = usePlan<Backfill>(span.from < FIRST_DAY || span.until === '' ? undefined : change, {
+    delayMs: DEBOUNCE_MS,
+  });
   if (done !== undefined) {
     return (
       <Dialog title={`${countText(done.tasks, 'task')} submitted`} onClose={onClose}>
@@ -42,22 +45,17 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
       </Dialog>
     );
   }
-  const isCurrent = preview?.from === span.from && preview.until === span.until;
-  const tasks = isCurrent ? (preview.found?.tasks ?? 0) : 0;
-  const parallelFlag = parallel === '' ? '' : ` --parallel ${parallel}`;
-  const submit = async () => {
-    setDone(await post<Backfill>(path, { ...span, ...(parallel !== '' && { parallel: Number(parallel) }) }));
-  };
+  const tasks = plan.isReady ? (plan.data?.tasks ?? 0) : 0;
   return (
-    <FormDialog
+    <ActionDialog
       title={`Backfill ${name}`}
       verb={tasks === 0 ? 'Submit' : `Submit ${countText(tasks, 'task')}`}
-      command={`reeve schedules backfill ${name} --from ${span.from} --to ${span.until}${parallelFlag}`}
+      change={() => change}
+      plan={plan}
       isReady={tasks > 0}
-      onSubmit={submit}
+      onDone={setDone}
       onClose={onClose}
     >
-      <p>Submits one task for each past run in this range. Repeating a backfill does not create duplicates.</p>
       <label class="field">
         From ({timeZone})
         <input
@@ -86,8 +84,8 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
           onInput={({ currentTarget }) => setParallel(currentTarget.value)}
         />
       </label>
-      <div role="status">{preview && <Preview preview={preview} timeZone={timeZone} />}</div>
-    </FormDialog>
+      <div role="status">{plan.data && <Preview plan={plan.data} timeZone={timeZone} />}</div>
+    </ActionDialog>
   );
 }
 
@@ -97,37 +95,8 @@ function yesterdayIn(timeZone: string): Span {
   return { from: `${yesterday}T00:00`, until: `${today}T00:00` };
 }
 
-/** The result of a dry run, or its error. */
-interface DryRun extends Span {
-  readonly found?: Backfill;
-  readonly errorText?: string;
-}
-
-/** Fetches a dry run for the range. The previous preview stays until the new one arrives. */
-function usePreview(path: string, { from, until }: Span): DryRun | undefined {
-  const [preview, setPreview] = useState<DryRun>();
-  useEffect(() => {
-    if (from < FIRST_DAY || until === '') return;
-    let isStale = false;
-    const show = (outcome: Omit<DryRun, keyof Span>) => !isStale && setPreview({ from, until, ...outcome });
-    const timer = setTimeout(() => {
-      post<Backfill>(path, { from, until, dryRun: true }).then(
-        (found) => show({ found }),
-        (error: unknown) => show({ errorText: (error as Error).message }),
-      );
-    }, DEBOUNCE_MS);
-    return () => {
-      isStale = true;
-      clearTimeout(timer);
-    };
-  }, [path, from, until]);
-  return preview;
-}
-
-function Preview({ preview, timeZone }: { readonly preview: DryRun; readonly timeZone: string }) {
-  const { found, errorText } = preview;
-  if (found === undefined) return <p class="error-text">{errorText}</p>;
-  const { tasks, skipped = 0, repeated = 0, firstAt, lastAt } = found;
+function Preview({ plan, timeZone }: { readonly plan: Backfill; readonly timeZone: string }) {
+  const { tasks, skipped = 0, repeated = 0, firstAt, lastAt } = plan;
   if (tasks === 0 && skipped > 0)
     return <p>Every run in this range already has a task. To repeat runs, use the command with --rerun.</p>;
   if (firstAt === undefined || lastAt === undefined) return <p>The schedule has no runs in this range.</p>;

@@ -1,38 +1,31 @@
 import type { ChangePreview, ChangeProgress, TaskSummary } from '@reeve/console/answers';
 import { useEffect, useState } from 'preact/hooks';
-import type { Filter } from '../../data/address.ts';
-import { post, postForLines, request } from '../../data/api.ts';
+import { request } from '../../data/api.ts';
+import { fixTimes } from '../../data/change-command.ts';
+import { type BulkChange, changeTasks } from '../../data/changes.ts';
 import { narrowToOperable } from '../../data/operable.ts';
 import { findLimit } from '../../data/session.ts';
 import { Store, useStore } from '../../data/store.ts';
+import { Command, Failure } from '../actions/action-form.tsx';
+import { describeFailure, useAction, usePlan } from '../actions/use-action.ts';
 import { Completeness } from '../panels/completeness.tsx';
 import { countText } from '../text/format.ts';
 import { State } from '../text/status.tsx';
-import { Copyable, Count, Span } from '../text/text.tsx';
-import { changeCommand } from './change-command.ts';
+import { Count, Span } from '../text/text.tsx';
 import { Dialog } from './dialog.tsx';
 import { type RetryStart, RetryStartChoice } from './retry-start-choice.tsx';
-
-type Change = 'retry' | 'cancel' | 'move' | 'delete';
 
 const VERBS = { retry: 'Retry', cancel: 'Cancel', move: 'Move', delete: 'Delete' } as const;
 const PAST = { retry: 'Retried', cancel: 'Cancelled', move: 'Moved', delete: 'Deleted' } as const;
 
 /** A bulk change awaiting confirmation. */
-export interface PendingChange {
-  readonly do: Change;
-  readonly filter: Filter;
-}
+export type PendingChange = Pick<BulkChange, 'do' | 'filter'>;
 
 /** Setting this store opens the confirmation dialog. */
 export const pendingChange = new Store<PendingChange | undefined>(undefined);
 
-type Step =
-  | { readonly is: 'counting' }
-  | { readonly is: 'confirming' }
-  | { readonly is: 'running'; readonly progress?: ChangeProgress }
-  | { readonly is: 'done'; readonly progress: ChangeProgress }
-  | { readonly is: 'failed'; readonly errorText: string };
+/** Each plan reads the matching tasks, so the name of a step is planned only after a pause in typing. */
+const TYPING_MS = 400;
 
 const RATES = [
   ['', 'Unlimited'],
@@ -55,133 +48,132 @@ type Override = keyof typeof OVERRIDES;
 export function ChangeDialog() {
   const asked = useStore(pendingChange);
   if (asked === undefined) return null;
-  return <Change key={JSON.stringify(asked)} asked={{ ...asked, filter: narrowToOperable(asked.filter) }} />;
+  return <Confirmation key={JSON.stringify(asked)} asked={asked} />;
 }
 
-/** Counts the matching tasks, and runs the change on request. */
+/** Plans the change with the options of the form, and applies that plan on request. */
 function useBulkChange(asked: PendingChange) {
-  const [step, setStep] = useState<Step>({ is: 'counting' });
-  const [preview, setPreview] = useState<ChangePreview>();
-  const [includeOnce, setIncludeOnce] = useState(false);
-  const [override, setOverride] = useState<Override>('skip');
-  const [start, setStart] = useState<RetryStart>({});
-  const [rate, setRate] = useState('');
-  const [to, setTo] = useState(findLimit('operate')?.[0] ?? '');
-  const [tried, setTried] = useState<{ readonly taskId: string }>();
+  const [filter] = useState(() => fixTimes(narrowToOperable(asked.filter), Date.now()));
+  const [form, setForm] = useState({
+    includeOnce: false,
+    override: 'skip' as Override,
+    start: {} as RetryStart,
+    rate: '',
+    to: findLimit('operate')?.[0] ?? '',
+  });
+  const [progress, setProgress] = useState<ChangeProgress>();
+  const [isDone, setDone] = useState(false);
+  const [tried, setTried] = useState<ChangeProgress>();
   const [controller] = useState(() => new AbortController());
   useEffect(() => () => controller.abort(), [controller]);
-  const change = {
-    ...asked,
-    ...(includeOnce && { once: 'too' as const }),
-    ...OVERRIDES[override].body,
-    ...start,
-    ...(asked.do === 'move' && { to: to.trim() || 'default' }),
+  const { run, ...action } = useAction();
+  const choice = {
+    do: asked.do,
+    filter,
+    ...(form.includeOnce && { once: 'too' as const }),
+    ...OVERRIDES[form.override].body,
+    ...form.start,
   };
-  const showError = (error: unknown) => setStep({ is: 'failed', errorText: (error as Error).message });
-  useEffect(() => {
-    let isStale = false;
-    post<ChangePreview>('/tasks/change', { ...change, dryRun: true }).then(
-      (counted) => {
-        if (isStale) return;
-        setPreview(counted);
-        setStep({ is: 'confirming' });
-      },
-      (error: unknown) => !isStale && showError(error),
-    );
-    return () => {
-      isStale = true;
-    };
-  }, [includeOnce, override, start, tried]);
-  const run = async (limit?: number) => {
-    setStep({ is: 'running' });
-    const body = { ...change, upTo: preview?.upTo, ...(rate && { perSecond: Number(rate) }), ...(limit && { limit }) };
-    try {
-      let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: 0 };
-      for await (const progress of postForLines<ChangeProgress>('/tasks/change', body, controller.signal)) {
-        last = progress;
-        setStep({ is: 'running', progress });
-      }
-      if (limit === undefined) setStep({ is: 'done', progress: last });
-      else setTried({ taskId: last.taskId ?? '' });
-    } catch (error) {
-      showError(error);
-    }
+  // The target does not change the count, so typing it plans nothing. The server requires one that the user may use.
+  const planned = { ...choice, ...(asked.do === 'move' && { to: findLimit('operate')?.[0] ?? 'default' }) };
+  const plan = usePlan<ChangePreview>(changeTasks({ ...planned, listIds: true }), {
+    round: tried,
+    delayMs: Object.keys(form.start).length === 0 ? 0 : TYPING_MS,
+  });
+  const body = {
+    ...choice,
+    ...(asked.do === 'move' && { to: form.to.trim() || 'default' }),
+    ...(form.rate && { perSecond: Number(form.rate) }),
+    upTo: plan.data?.upTo,
+    taskIds: plan.data?.taskIds,
   };
-  const toggleOnce = () => {
-    // Disable the action until the new count arrives.
-    setStep({ is: 'counting' });
-    setIncludeOnce(!includeOnce);
-  };
-  const overrides = {
-    value: override,
-    onChange: (value: Override) => {
-      setStep({ is: 'counting' });
-      setOverride(value);
-    },
-  };
-  const chooseStart = (value: RetryStart) => {
-    setStep({ is: 'counting' });
-    setStart(value);
-  };
+  const { signal } = controller;
   return {
-    change,
-    step,
-    preview,
+    ...action,
+    form,
+    update: (changed: Partial<typeof form>) => setForm({ ...form, ...changed }),
+    plan,
+    progress,
+    isDone,
     tried,
-    includeOnce,
-    toggleOnce,
-    overrides,
-    chooseStart,
-    rate,
-    setRate,
-    to,
-    setTo,
-    run,
+    command: changeTasks(body).command,
+    runAll: () => run(() => changeTasks(body), { signal, onLine: setProgress, onDone: () => setDone(true) }),
+    runOne: () => run(() => changeTasks({ ...body, limit: 1 }), { signal, onLine: () => {}, onDone: setTried }),
   };
 }
 
-function Change({ asked }: { readonly asked: PendingChange }) {
-  const {
-    change,
-    step,
-    preview,
-    tried,
-    includeOnce,
-    toggleOnce,
-    overrides,
-    chooseStart,
-    rate,
-    setRate,
-    to,
-    setTo,
-    run,
-  } = useBulkChange(asked);
-  const verb = VERBS[asked.do];
-  const tasks = preview?.tasks ?? 0;
+function Confirmation({ asked }: { readonly asked: PendingChange }) {
+  const bulk = useBulkChange(asked);
+  const { plan, progress, isBusy, isDone, tried } = bulk;
+  const { data: preview, error } = plan;
+  const [verb, tasks] = [VERBS[asked.do], preview?.tasks ?? 0];
+  const isReady = plan.isReady && tasks > 0 && !isBusy && !isDone;
+  const close = () => pendingChange.set(undefined);
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    if (isReady) void bulk.runAll();
+  };
   return (
-    <Dialog
-      title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`}
-      onClose={() => pendingChange.set(undefined)}
-    >
-      {preview && <Preview preview={preview} />}
-      {preview && <LeftOut preview={preview} />}
-      {tried && <TrialRetry taskId={tried.taskId} />}
-      {step.is === 'failed' && <p class="error-text">{step.errorText}</p>}
-      {(includeOnce || (preview?.leftOut.once ?? 0) > 0) && (
+    <Dialog title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`} onClose={close}>
+      <form onSubmit={submit}>
+        {preview && <Preview preview={preview} />}
+        {preview && <LeftOut preview={preview} />}
+        {tried?.taskId && <TrialRetry key={tried.taskId} taskId={tried.taskId} />}
+        <div hidden={isBusy || isDone}>
+          <Options verb={asked.do} bulk={bulk} />
+          {asked.do === 'delete' && isReady && <p>This permanently deletes their payloads, results and logs.</p>}
+          <Command text={isReady ? bulk.command : undefined} />
+        </div>
+        {(isBusy || progress) && <Outcome progress={progress} what={asked.do} />}
+        {isDone && preview?.reading === undefined && <Completeness of={{ reading: progress?.reading }} />}
+        <Failure text={error ? describeFailure(error) : bulk.errorText} />
+        <div class="actions">
+          <button type="button" class="secondary" onClick={close}>
+            {isDone ? 'Close' : isBusy ? 'Stop' : asked.do === 'cancel' ? 'Keep tasks' : 'Cancel'}
+          </button>
+          {asked.do === 'retry' && tasks > 1 && isReady && (
+            <button type="button" class="secondary" onClick={() => void bulk.runOne()}>
+              Retry one first
+            </button>
+          )}
+          {!isDone && (
+            <button type="submit" class="primary" disabled={!isReady}>
+              {verb} {tasks > 1 ? 'all' : ''}
+            </button>
+          )}
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+interface OptionsProps {
+  readonly verb: PendingChange['do'];
+  readonly bulk: ReturnType<typeof useBulkChange>;
+}
+
+function Options({ verb, bulk: { form, update, plan } }: OptionsProps) {
+  const { tasks = 0, leftOut: { once = 0, refused = 0 } = {} } = plan.data ?? {};
+  if (verb === 'move') return <TargetQueue value={form.to} onChange={(to) => update({ to })} />;
+  if (verb !== 'retry') return null;
+  return (
+    <>
+      {(form.includeOnce || once > 0) && (
         <label class="choice">
-          <input type="checkbox" checked={includeOnce} onChange={toggleOnce} />
-          Include at-most-once tasks{preview?.leftOut.once ? ` (${preview.leftOut.once})` : ''}. Their side effects may
-          be repeated.
+          <input
+            type="checkbox"
+            checked={form.includeOnce}
+            onChange={() => update({ includeOnce: !form.includeOnce })}
+          />
+          Include at-most-once tasks{once > 0 && ` (${once})`}. Their side effects may be repeated.
         </label>
       )}
-      {asked.do === 'retry' && step.is !== 'running' && step.is !== 'done' && (
-        <RetryStartChoice onChange={chooseStart} />
-      )}
-      <OverrideChoice {...overrides} skipped={preview?.leftOut.refused ?? 0} />
-      {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
+      <RetryStartChoice onChange={(start) => update({ start })} />
+      <OverrideChoice value={form.override} skipped={refused} onChange={(override) => update({ override })} />
+      {tasks > 1 && (
         <label class="choice">
           Rate limit
-          <select value={rate} onChange={({ currentTarget }) => setRate(currentTarget.value)}>
+          <select value={form.rate} onChange={({ currentTarget }) => update({ rate: currentTarget.value })}>
             {RATES.map(([value, text]) => (
               <option key={value} value={value}>
                 {text}
@@ -190,56 +182,16 @@ function Change({ asked }: { readonly asked: PendingChange }) {
           </select>
         </label>
       )}
-      {asked.do === 'move' && (step.is === 'confirming' || step.is === 'counting') && (
-        <TargetQueue value={to} onChange={setTo} onEnter={() => step.is === 'confirming' && tasks > 0 && void run()} />
-      )}
-      {asked.do === 'delete' && tasks > 0 && step.is === 'confirming' && (
-        <p>This permanently deletes their payloads, results and logs.</p>
-      )}
-      {step.is === 'confirming' && tasks > 0 && (
-        <p class="detail">
-          CLI equivalent: <Copyable text={changeCommand({ ...change, ...(rate && { perSecond: Number(rate) }) })} />
-        </p>
-      )}
-      <Outcome step={step} what={asked.do} />
-      {step.is === 'done' && preview?.reading === undefined && <Completeness of={{ reading: step.progress.reading }} />}
-      <form method="dialog" class="actions">
-        <button type="submit" class="secondary">
-          {step.is === 'done'
-            ? 'Close'
-            : step.is === 'running'
-              ? 'Stop'
-              : asked.do === 'cancel'
-                ? 'Keep tasks'
-                : 'Cancel'}
-        </button>
-        {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
-          <button type="button" class="secondary" onClick={() => void run(1)}>
-            Retry one first
-          </button>
-        )}
-        {step.is !== 'done' && (
-          <button
-            type="button"
-            class="primary"
-            disabled={step.is !== 'confirming' || tasks === 0}
-            onClick={() => void run()}
-          >
-            {verb} {tasks > 1 ? 'all' : ''}
-          </button>
-        )}
-      </form>
-    </Dialog>
+    </>
   );
 }
 
 interface TargetQueueProps {
   readonly value: string;
   readonly onChange: (queue: string) => void;
-  readonly onEnter: () => void;
 }
 
-function TargetQueue({ value, onChange, onEnter }: TargetQueueProps) {
+function TargetQueue({ value, onChange }: TargetQueueProps) {
   const limit = findLimit('operate');
   return (
     <label class="field" for="target-queue">
@@ -251,7 +203,6 @@ function TargetQueue({ value, onChange, onEnter }: TargetQueueProps) {
           placeholder="default"
           autocomplete="off"
           onInput={({ currentTarget }) => onChange(currentTarget.value)}
-          onKeyDown={({ key }) => key === 'Enter' && onEnter()}
         />
       ) : (
         <select id="target-queue" value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
@@ -358,9 +309,14 @@ function TrialRetry({ taskId }: { readonly taskId: string }) {
   );
 }
 
-function Outcome({ step, what }: { readonly step: Step; readonly what: Change }) {
-  if (step.is !== 'running' && step.is !== 'done') return null;
-  const { done = 0, tasks = 1, skipped = 0, failed = 0 } = step.progress ?? {};
+function Outcome({
+  progress,
+  what,
+}: {
+  readonly progress: ChangeProgress | undefined;
+  readonly what: PendingChange['do'];
+}) {
+  const { done = 0, tasks = 1, skipped = 0, failed = 0 } = progress ?? {};
   return (
     <div role="status">
       <progress value={done + skipped + failed} max={Math.max(1, tasks)} aria-label="Progress" />

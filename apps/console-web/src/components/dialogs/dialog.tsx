@@ -32,3 +32,14 @@ export function Dialog({ title, onClose, children }: Props) {
     </dialog>
   );
 }
+
+/** The only button of an informational dialog. */
+export function Close() {
+  return (
+    <form method="dialog" class="actions">
+      <button type="submit" class="primary">
+        Close
+      </button>
+    </form>
+  );
+}

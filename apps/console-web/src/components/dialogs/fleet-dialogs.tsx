@@ -1,8 +1,9 @@
 import type { FleetReport } from '@reeve/console/fleet-answers';
 import { useState } from 'preact/hooks';
-import { post } from '../../data/api.ts';
+import { rollBackFleet, scaleFleet } from '../../data/changes.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { Fields } from '../actions/action-form.tsx';
 import { formatRelease, formatSize } from '../panels/fleet-status.tsx';
-import { FormDialog } from './form-dialog.tsx';
 
 const WORKERS_MAX = 99_999;
 
@@ -16,11 +17,11 @@ export function ScaleDialog({ fleet: { name, spec }, onClose }: Props) {
   const [isAutomatic, setAutomatic] = useState(spec.scale !== undefined);
   const [min, setMin] = useState(String(spec.scale?.min ?? spec.count));
   const [max, setMax] = useState(String(spec.scale?.max ?? spec.count * 2));
-  const scale = async (form: FormData) => {
-    const workers = isAutomatic ? { min: Number(min), max: Number(max) } : Number(min);
-    await post(`/fleets/${encodeURIComponent(name)}/scale`, { workers, ...readComment(form) });
-    onClose();
-  };
+  const change = ({ optional }: Fields) =>
+    scaleFleet(name, {
+      workers: isAutomatic ? { min: Number(min), max: Number(max) } : Number(min),
+      comment: optional('comment'),
+    });
   const field = (label: string, value: string, onInput: (value: string) => void) => (
     <label class="field">
       {label}
@@ -34,9 +35,8 @@ export function ScaleDialog({ fleet: { name, spec }, onClose }: Props) {
       />
     </label>
   );
-  const command = `reeve fleet scale ${name} ${min}${isAutomatic ? `..${max}` : ''}`;
   return (
-    <FormDialog title={`Scale fleet ${name}`} verb="Scale" command={command} onSubmit={scale} onClose={onClose}>
+    <ActionDialog title={`Scale fleet ${name}`} verb="Scale" change={change} onClose={onClose}>
       {field(isAutomatic ? 'Minimum workers' : `Workers${spec.per === 'host' ? ' per host' : ''}`, min, setMin)}
       {isAutomatic && field('Maximum workers', max, setMax)}
       <label class="choice">
@@ -44,7 +44,7 @@ export function ScaleDialog({ fleet: { name, spec }, onClose }: Props) {
         Autoscale by backlog
       </label>
       <CommentField />
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
@@ -54,16 +54,11 @@ export function RollbackDialog({
   to,
   onClose,
 }: Props & { readonly to: FleetReport['revisions'][number] }) {
-  const rollBack = async (form: FormData) => {
-    await post(`/fleets/${encodeURIComponent(name)}/rollback`, { to: to.revision, ...readComment(form) });
-    onClose();
-  };
   return (
-    <FormDialog
+    <ActionDialog
       title={`Roll back ${name} to revision ${to.revision}?`}
       verb="Roll back"
-      command={`reeve fleet rollback ${name} --to ${to.revision}`}
-      onSubmit={rollBack}
+      change={({ optional }) => rollBackFleet(name, { to: to.revision, comment: optional('comment') })}
       onClose={onClose}
     >
       <p>
@@ -71,7 +66,7 @@ export function RollbackDialog({
         {formatSize(to.spec)}.
       </p>
       <CommentField />
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
@@ -82,9 +77,4 @@ function CommentField() {
       <input name="comment" maxLength={500} autocomplete="off" />
     </label>
   );
-}
-
-function readComment(form: FormData): { readonly comment?: string } {
-  const comment = String(form.get('comment')).trim();
-  return comment === '' ? {} : { comment };
 }

@@ -1,4 +1,5 @@
-import { FormDialog } from './form-dialog.tsx';
+import type { Change, Setting } from '../../data/changes.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
 
 interface Props {
   /** For example `queue images`. */
@@ -6,31 +7,23 @@ interface Props {
   /** Label of the input field. */
   readonly label: string;
   readonly now: number | undefined;
-  /** Builds the equivalent CLI command. */
-  readonly commandWith: (limit: number) => string;
-  readonly onLimit: (limit: number | false) => Promise<void>;
+  readonly change: (limit: Setting) => Change;
   readonly onClose: () => void;
 }
 
 /** Sets or removes a concurrency limit. */
-export function LimitDialog({ what, label, now, commandWith, onLimit, onClose }: Props) {
-  const limit = async (form: FormData) => {
-    const text = String(form.get('limit')).trim();
-    await onLimit(text === '' ? false : Number(text));
-    onClose();
-  };
+export function LimitDialog({ what, label, now, change, onClose }: Props) {
   return (
-    <FormDialog
+    <ActionDialog
       title={`Concurrency limit for ${what}`}
       verb="Save"
-      command={commandWith(now ?? 10)}
-      onSubmit={limit}
+      change={({ text }) => change(text('limit') !== '' && Number(text('limit')))}
       onClose={onClose}
     >
       <label class="field">
         {label}
         <input name="limit" type="number" min={0} max={1_000_000} defaultValue={now?.toString()} />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }

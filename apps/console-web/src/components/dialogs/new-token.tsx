@@ -1,11 +1,12 @@
 import type { CreatedToken } from '@reeve/console/answers';
 import { RIGHT_MEANINGS, RIGHTS } from '@reeve/console/rights';
 import { useState } from 'preact/hooks';
-import { post } from '../../data/api.ts';
+import { createToken } from '../../data/changes.ts';
 import { may } from '../../data/session.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { Fields } from '../actions/action-form.tsx';
 import { Copyable } from '../text/text.tsx';
-import { Dialog } from './dialog.tsx';
-import { Close, FormDialog } from './form-dialog.tsx';
+import { Close, Dialog } from './dialog.tsx';
 
 const DAY_MS = 24 * 3_600_000;
 const EXPIRY_CHOICES = [
@@ -17,23 +18,15 @@ const EXPIRY_CHOICES = [
 
 interface Props {
   readonly onClose: () => void;
-  readonly onCreated: () => void;
 }
 
 /** Creates an API key and shows it once. */
-export function NewToken({ onClose, onCreated }: Props) {
+export function NewToken({ onClose }: Props) {
   const [created, setCreated] = useState<CreatedToken>();
-  const create = async (form: FormData) => {
-    const queues = splitCommas(form.get('queues'));
-    const days = Number(form.get('days'));
-    const token = {
-      name: String(form.get('name')).trim(),
-      may: form.getAll('may'),
-      ...(queues.length > 0 && { queues }),
-      ...(days > 0 && { expiresInMs: days * DAY_MS }),
-    };
-    setCreated(await post<CreatedToken>('/tokens', token));
-    onCreated();
+  const change = ({ text, all }: Fields) => {
+    const [queues, days] = [splitCommas(text('queues')), Number(text('days'))];
+    const limits = { ...(queues.length > 0 && { queues }), ...(days > 0 && { expiresInMs: days * DAY_MS }) };
+    return createToken({ name: text('name'), may: all('may'), ...limits });
   };
   if (created !== undefined) {
     return (
@@ -47,7 +40,7 @@ export function NewToken({ onClose, onCreated }: Props) {
     );
   }
   return (
-    <FormDialog title="Create API key" verb="Create" onSubmit={create} onClose={onClose}>
+    <ActionDialog title="Create API key" verb="Create" change={change} onDone={setCreated} onClose={onClose}>
       <label class="field">
         Name
         <input name="name" required autocomplete="off" placeholder="ci" />
@@ -67,7 +60,7 @@ export function NewToken({ onClose, onCreated }: Props) {
           ))}
         </select>
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
@@ -88,8 +81,8 @@ function Rights() {
   );
 }
 
-function splitCommas(text: FormDataEntryValue | null): readonly string[] {
-  return String(text ?? '')
+function splitCommas(text: string): readonly string[] {
+  return text
     .split(',')
     .map((word) => word.trim())
     .filter((word) => word !== '');

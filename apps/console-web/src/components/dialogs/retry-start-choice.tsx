@@ -36,8 +36,7 @@ export function RetryStartChoice({ onChange }: { readonly onChange: (start: Retr
           aria-label={field === 'from' ? 'Step' : 'Release'}
           value={name}
           autocomplete="off"
-          onInput={({ currentTarget }) => setChoice([field, currentTarget.value])}
-          onChange={({ currentTarget }) => choose(field, currentTarget.value)}
+          onInput={({ currentTarget }) => choose(field, currentTarget.value)}
         />
       )}
     </div>

@@ -3,8 +3,7 @@ import { togglePause } from '../../data/live.ts';
 import { may, mayOpen } from '../../data/session.ts';
 import { persistentStore, Store, useStore } from '../../data/store.ts';
 import { closeDataTable } from '../charts/chart.tsx';
-import { Dialog } from '../dialogs/dialog.tsx';
-import { Close } from '../dialogs/form-dialog.tsx';
+import { Close, Dialog } from '../dialogs/dialog.tsx';
 import { zone } from '../text/format.ts';
 import { findTaskHref } from './search.tsx';
 

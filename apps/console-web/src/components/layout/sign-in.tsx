@@ -3,8 +3,8 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { address } from '../../data/address.ts';
 import { request } from '../../data/api.ts';
 import { type SignedOut, signIn } from '../../data/session.ts';
+import { shellWord } from '../../data/shell-word.ts';
 import { useStore } from '../../data/store.ts';
-import { shellWord } from '../dialogs/shell-word.ts';
 import { Copyable } from '../text/text.tsx';
 import { SignOutButton, SsoLink, UserFacts } from './account.tsx';
 

@@ -1,9 +1,8 @@
 import { useState } from 'preact/hooks';
-import { post } from '../../data/api.ts';
-import { reloadReads, useClusterQuery } from '../../data/use-query.ts';
+import { closeBreaker } from '../../data/changes.ts';
+import { useClusterQuery } from '../../data/use-query.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
-import { shellWord } from '../dialogs/shell-word.ts';
 import { Section } from '../layout/section.tsx';
 import { type Column, LongRows } from '../tables/rows.tsx';
 import { numberText } from '../text/format.ts';
@@ -56,23 +55,18 @@ export function Breakers() {
         ),
     },
   ];
-  const dismiss = () => {
-    setClosing(undefined);
-    reloadReads();
-  };
   return (
     <Section title="Circuit breakers">
       <LongRows columns={columns} rows={rows} keyOf={({ kind, name }) => `${kind} ${name}`} />
       {closing && (
-        <FormDialog
+        <ActionDialog
           title={`Close the circuit breaker of ${closing.kind} ${closing.name}`}
           verb="Close breaker"
-          command={`reeve breakers close ${closing.kind} ${shellWord(closing.name)}`}
-          onSubmit={() => post(`/breakers/${closing.kind}/${encodeURIComponent(closing.name)}/close`).then(dismiss)}
-          onClose={dismiss}
+          change={() => closeBreaker(closing)}
+          onClose={() => setClosing(undefined)}
         >
           <p>Its tasks start without waiting for a probe. If they still fail, the breaker opens again.</p>
-        </FormDialog>
+        </ActionDialog>
       )}
     </Section>
   );

@@ -1,8 +1,8 @@
 import type { LimitedKeys as Answer } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
-import { type LimitedName, limitKeys } from '../../data/key-changes.ts';
-import { reloadReads, useClusterQuery } from '../../data/use-query.ts';
+import { type LimitedName, limitKeys } from '../../data/changes.ts';
+import { useClusterQuery } from '../../data/use-query.ts';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { LimitDialog } from '../dialogs/limit-dialog.tsx';
 import { type Column, Rows } from '../tables/rows.tsx';
@@ -12,17 +12,12 @@ import { Count } from '../text/text.tsx';
 type Family = Answer['families'][number];
 type Key = Answer['keys'][number];
 
-/** The key or family being edited, with the config key that stores its limit. */
-interface LimitTarget extends LimitedName {
-  readonly setting: string;
-}
-
-type EditLimit = (target: LimitTarget) => void;
+type EditLimit = (target: LimitedName) => void;
 
 /** Per-key concurrency limits, fullest first. Renders nothing when no task has a concurrency key. */
 export function LimitedKeys() {
   const read = useClusterQuery<Answer>('/keys');
-  const [target, edit] = useState<LimitTarget>();
+  const [target, edit] = useState<LimitedName>();
   if (read.is !== 'ready' || read.data.families.length === 0) return null;
   const { families, keys, limited, uncounted = 0 } = read.data;
   return (
@@ -49,11 +44,7 @@ export function LimitedKeys() {
               : 'Maximum concurrent tasks per key in this family. Leave empty for no limit.'
           }
           now={target.own}
-          commandWith={(limit) => `reeve config set ${target.setting}=${limit}`}
-          onLimit={async (limit) => {
-            await limitKeys(target, { limit });
-            reloadReads();
-          }}
+          change={(limit) => limitKeys(target, limit)}
           onClose={() => edit(undefined)}
         />
       )}
@@ -111,7 +102,7 @@ interface ButtonProps extends LimitedName {
 function KeyLimitButton({ name, own, setting, edit }: ButtonProps) {
   if (setting === undefined) return null;
   return (
-    <GuardedButton label={`Set limit: ${name}`} data-key="l" onClick={() => edit({ name, own, setting })}>
+    <GuardedButton label={`Set limit: ${name}`} data-key="l" onClick={() => edit({ name, own })}>
       Set limit…
     </GuardedButton>
   );

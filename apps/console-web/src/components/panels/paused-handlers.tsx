@@ -1,8 +1,7 @@
 import type { HandlerSummary, TaskGroups } from '@reeve/console/answers';
-import { changeHandler } from '../../data/handler-changes.ts';
+import { pauseHandler } from '../../data/changes.ts';
 import { useQuery } from '../../data/use-query.ts';
 import { HoldButton, HoldDialog } from '../buttons/hold-button.tsx';
-import { shellWord } from '../dialogs/shell-word.ts';
 import { renderKnown } from '../layout/pending.tsx';
 import { countText, holdText, numberText } from '../text/format.ts';
 import { HandlerLink } from '../text/name-links.tsx';
@@ -29,7 +28,7 @@ export function PauseHandlerButton({ handler, onConfirm }: Props) {
       isHeld={handler.paused !== undefined}
       letter="p"
       onConfirm={onConfirm}
-      onResume={() => changeHandler(handler, false)}
+      resume={() => pauseHandler(handler, false)}
     />
   );
 }
@@ -43,8 +42,7 @@ export function PauseHandlerDialog({ handler, onClose }: { readonly handler: str
     <HoldDialog
       verb="Pause"
       what={`handler ${handler}`}
-      command={`reeve handlers pause ${shellWord(handler)}`}
-      onHold={(paused) => changeHandler({ handler }, paused)}
+      hold={(why) => pauseHandler({ handler }, why)}
       onClose={onClose}
     >
       <p>No task for this handler starts, in any queue, until you resume it. Running tasks continue.</p>

@@ -1,12 +1,14 @@
 import type { TaskGroups } from '@reeve/console/answers';
+import { defaultBurst } from '@reeve/tasks/rate';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { tasksHref, toQuery } from '../../data/address.ts';
-import { changeRate, type RateLimit, type RateTarget } from '../../data/rate-changes.ts';
-import { reloadReads, useQuery } from '../../data/use-query.ts';
+import { RequestError } from '../../data/api.ts';
+import { type RateTarget, setRate } from '../../data/changes.ts';
+import { useQuery } from '../../data/use-query.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { Fields } from '../actions/action-form.tsx';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
-import { shellWord } from '../dialogs/shell-word.ts';
 import { Section } from '../layout/section.tsx';
 import type { Setting } from '../layout/settings.tsx';
 import { type Column, LongRows } from '../tables/rows.tsx';
@@ -14,19 +16,22 @@ import { numberText } from '../text/format.ts';
 import { HandlerLink, QueueLink } from '../text/name-links.tsx';
 import { Empty } from '../text/text.tsx';
 
+interface RateLimit extends RateTarget {
+  readonly rate: string;
+  readonly limit: number;
+  readonly periodMs: number;
+  readonly burst: number;
+}
+
 const KIND_LABELS = { key: 'Key or key family', queue: 'Queue', handler: 'Handler' } as const;
 
 /** Loads the rate limits. `edit` opens `dialog` for a target, or for a new limit. */
 function useRateLimits() {
   const read = useQuery<{ readonly rates: readonly RateLimit[] }>('/rates');
   const [editing, edit] = useState<RateTarget | 'new'>();
-  const close = () => {
-    edit(undefined);
-    reloadReads();
-  };
   const rates = read.is === 'ready' ? read.data.rates : undefined;
   const dialog = editing && rates && (
-    <RateDialog rates={rates} target={editing === 'new' ? undefined : editing} onClose={close} />
+    <RateDialog rates={rates} target={editing === 'new' ? undefined : editing} onClose={() => edit(undefined)} />
   );
   return { rates, edit, dialog };
 }
@@ -116,79 +121,55 @@ interface DialogProps {
   readonly onClose: () => void;
 }
 
-function RateDialog({ rates, target: given, onClose }: DialogProps) {
-  const before = given && findRate(rates, given);
-  const [target, setTarget] = useState<RateTarget>(given ?? { kind: 'key', name: '' });
-  const [rate, setRate] = useState(before?.rate ?? '');
-  const [burst, setBurst] = useState(before === undefined ? '' : String(before.burst));
-  const chosen = { kind: target.kind, name: given?.name ?? target.name.trim() };
-  const next = rate.trim() === '' ? undefined : { rate: rate.trim(), ...(burst !== '' && { burst: Number(burst) }) };
-  const save = async () => {
-    await changeRate(chosen, { before: findRate(rates, chosen), next });
-    onClose();
+function RateDialog({ rates, target, onClose }: DialogProps) {
+  const [before] = useState(target && findRate(rates, target));
+  // A default burst must follow the new rate, so it is not offered as a value.
+  const ownBurst = before && before.burst !== defaultBurst(before) ? String(before.burst) : '';
+  const change = ({ text, optional }: Fields) => {
+    const { kind, name } = target ?? { kind: text('kind') as RateTarget['kind'], name: text('name') };
+    const [rate, burst] = [optional('rate'), optional('burst')];
+    if (name === '' || (rate ?? before) === undefined)
+      throw new RequestError({ detail: 'Enter a name and a rate, such as 10/s.' });
+    const next = rate === undefined ? undefined : { rate, burst: burst === undefined ? undefined : Number(burst) };
+    return setRate({ kind, name }, next, findRate(rates, { kind, name }));
   };
-  const flags = next ? `${shellWord(next.rate)}${burst && ` --burst ${burst}`}` : 'none';
   return (
-    <FormDialog
-      title={given ? `Rate limit for ${given.kind} ${given.name}` : 'Add a rate limit'}
+    <ActionDialog
+      title={target ? `Rate limit for ${target.kind} ${target.name}` : 'Add a rate limit'}
       verb="Save"
-      command={
-        chosen.name && (next || before) ? `reeve ${chosen.kind}s set ${shellWord(chosen.name)} --rate ${flags}` : ''
-      }
-      onSubmit={save}
+      change={change}
       onClose={onClose}
     >
-      {given === undefined && <TargetFields target={target} onChange={setTarget} />}
+      {target === undefined && <TargetFields />}
       <label class="field">
         Rate, such as 10/s, 100/m or 1000/d.{before && ' Leave empty to remove the limit.'}
-        <input
-          required={!before}
-          autocomplete="off"
-          value={rate}
-          onInput={({ currentTarget }) => setRate(currentTarget.value)}
-        />
+        <input name="rate" required={!before} autocomplete="off" defaultValue={before?.rate} />
       </label>
       <label class="field">
         Burst: how many may start at once. Leave empty for one second's worth.
-        <input type="number" min={1} value={burst} onInput={({ currentTarget }) => setBurst(currentTarget.value)} />
+        <input name="burst" type="number" min={1} defaultValue={ownBurst} />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
-function TargetFields({
-  target,
-  onChange,
-}: {
-  readonly target: RateTarget;
-  readonly onChange: (target: RateTarget) => void;
-}) {
+function TargetFields() {
+  const [kind, setKind] = useState('key');
   return (
     <>
       <label class="field">
         Applies to
-        <select
-          value={target.kind}
-          onChange={({ currentTarget }) => onChange({ ...target, kind: currentTarget.value as RateTarget['kind'] })}
-        >
-          {Object.entries(KIND_LABELS).map(([kind, label]) => (
-            <option key={kind} value={kind}>
+        <select name="kind" onChange={({ currentTarget }) => setKind(currentTarget.value)}>
+          {Object.entries(KIND_LABELS).map(([value, label]) => (
+            <option key={value} value={value}>
               {label}
             </option>
           ))}
         </select>
       </label>
       <label class="field">
-        {target.kind === 'key'
-          ? 'Name: one key such as api:acme, or a family such as api to limit each of its keys'
-          : 'Name'}
-        <input
-          required
-          pattern=".*\S.*"
-          autocomplete="off"
-          value={target.name}
-          onInput={({ currentTarget }) => onChange({ ...target, name: currentTarget.value })}
-        />
+        {kind === 'key' ? 'Name: one key such as api:acme, or a family such as api to limit each of its keys' : 'Name'}
+        <input name="name" required autocomplete="off" />
       </label>
     </>
   );

@@ -1,6 +1,6 @@
 import type { ScheduleReport } from '@reeve/sdk';
-import { useState } from 'preact/hooks';
-import { post } from '../../data/api.ts';
+import { pauseSchedule, runSchedule } from '../../data/changes.ts';
+import { ActionButton } from '../actions/action-button.tsx';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
 import { durationText } from '../text/format.ts';
 import { StatusBadge } from '../text/status.tsx';
@@ -16,34 +16,22 @@ export function ScheduleStatus({ schedule: { paused, next } }: { readonly schedu
 
 interface ScheduleActionsProps {
   readonly schedule: ScheduleReport;
-  readonly reload: () => void;
   readonly onBackfill: () => void;
 }
 
-export function ScheduleActions({ schedule, reload, onBackfill }: ScheduleActionsProps) {
+export function ScheduleActions({ schedule, onBackfill }: ScheduleActionsProps) {
   const { name, paused } = schedule;
-  const [notice, setNotice] = useState('');
-  const perform = async (what: 'run' | 'pause' | 'resume') => {
-    try {
-      await post(`/schedules/${encodeURIComponent(name)}/${what}`);
-      setNotice({ run: 'Submitted', pause: 'Paused', resume: 'Resumed' }[what]);
-    } catch (error) {
-      setNotice((error as Error).message);
-    }
-    reload();
-  };
   return (
     <>
-      <span role="status">{notice}</span>
-      <GuardedButton onClick={() => void perform('run')} label={`Run now: ${name}`}>
+      <ActionButton change={() => runSchedule(name)} label={`Run now: ${name}`}>
         Run now
-      </GuardedButton>
-      <GuardedButton
-        onClick={() => void perform(paused ? 'resume' : 'pause')}
-        label={paused ? `Resume: ${name}` : `Pause: ${name}`}
+      </ActionButton>
+      <ActionButton
+        change={() => pauseSchedule(name, paused ? 'resume' : 'pause')}
+        label={`${paused ? 'Resume' : 'Pause'}: ${name}`}
       >
         {paused ? 'Resume' : 'Pause'}
-      </GuardedButton>
+      </ActionButton>
       <GuardedButton onClick={onBackfill} label={`Backfill: ${name}`}>
         Backfill…
       </GuardedButton>

@@ -1,12 +1,10 @@
-import type { Emitted, EventSubscription } from '@reeve/console/answers';
+import type { EventSubscription } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
-import { post, remove } from '../../data/api.ts';
-import { parsePayload } from '../../data/parse-payload.ts';
-import { lastChange } from '../../data/queue-changes.ts';
-import { reloadReads, useQuery } from '../../data/use-query.ts';
+import { emitEvent, unsubscribe } from '../../data/changes.ts';
+import { parseJson } from '../../data/parse-json.ts';
+import { useQuery } from '../../data/use-query.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
-import { shellWord } from '../dialogs/shell-word.ts';
 import { Section } from '../layout/section.tsx';
 import { type Column, Rows } from '../tables/rows.tsx';
 import { countText } from '../text/format.ts';
@@ -55,33 +53,20 @@ export function Subscriptions() {
       ),
     },
   ];
-  const close = () => {
-    setOpen(undefined);
-    reloadReads();
-  };
   return (
     <Section title="Subscriptions">
       <Rows columns={columns} rows={read.data.subscriptions} keyOf={({ event, handler }) => `${event} ${handler}`} />
-      {open && <open.Dialog subscription={open.subscription} onClose={close} />}
+      {open && <open.Dialog subscription={open.subscription} onClose={() => setOpen(undefined)} />}
     </Section>
   );
 }
 
 function EmitDialog({ subscription: { event }, onClose }: DialogProps) {
-  // A second click, or a retry after a lost response, emits nothing.
-  const [id] = useState(() => crypto.getRandomValues(new Uint32Array(4)).join('-'));
-  const emit = async (form: FormData) => {
-    const text = String(form.get('payload')).trim();
-    const { tasks } = await post<Emitted>('/emits', { event, id, payload: text === '' ? null : parsePayload(text) });
-    lastChange.set({ text: `Event ${event} emitted to ${countText(tasks.length, 'subscriber')}.` });
-    onClose();
-  };
   return (
-    <FormDialog
+    <ActionDialog
       title={`Emit ${event}`}
       verb="Emit"
-      command={`reeve events emit ${event}`}
-      onSubmit={emit}
+      change={({ text }) => emitEvent(event, parseJson('The payload', text('payload')))}
       onClose={onClose}
     >
       <p>Every subscriber of this event gets a task.</p>
@@ -89,24 +74,19 @@ function EmitDialog({ subscription: { event }, onClose }: DialogProps) {
         Payload (JSON, optional)
         <textarea name="payload" rows={5} spellcheck={false} />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
 function RemoveDialog({ subscription: { event, handler }, onClose }: DialogProps) {
-  const unsubscribe = async () => {
-    await remove(`/subscriptions/${encodeURIComponent(event)}/${encodeURIComponent(handler)}`);
-    onClose();
-  };
   return (
-    <FormDialog
+    <ActionDialog
       title={`Unsubscribe ${handler} from ${event}`}
       verb="Remove"
-      command={`reeve events unsubscribe ${event} ${shellWord(handler)}`}
-      onSubmit={unsubscribe}
+      change={() => unsubscribe(event, handler)}
       onClose={onClose}
     >
       <p>Later emits create no task for this handler. Its existing tasks stay.</p>
-    </FormDialog>
+    </ActionDialog>
   );
 }

@@ -1,12 +1,11 @@
 import type { Tenants } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
-import { patch } from '../../data/api.ts';
-import { lastChange } from '../../data/queue-changes.ts';
-import { reloadReads, useClusterQuery, useQuery } from '../../data/use-query.ts';
+import { setWeight } from '../../data/changes.ts';
+import { useClusterQuery, useQuery } from '../../data/use-query.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
+import type { Fields } from '../actions/action-form.tsx';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
-import { shellWord } from '../dialogs/shell-word.ts';
 import { Section } from '../layout/section.tsx';
 import { type Column, LongRows, Rows } from '../tables/rows.tsx';
 import { numberText } from '../text/format.ts';
@@ -25,10 +24,6 @@ function useWeights() {
   const [editing, edit] = useState<string>();
   const list = read.is === 'ready' ? read.data.weights : undefined;
   const weights = new Map<string | undefined, number>(list?.map((one) => [one.fairnessKey, one.weight]));
-  const close = () => {
-    edit(undefined);
-    reloadReads();
-  };
   const columns: readonly Column<{ readonly fairnessKey?: string | undefined }>[] = [
     { head: 'Weight', is: 'number', cell: ({ fairnessKey }) => weights.get(fairnessKey) ?? WEIGHT_DEFAULT },
     {
@@ -42,7 +37,9 @@ function useWeights() {
         ),
     },
   ];
-  const dialog = editing !== undefined && list && <WeightDialog given={editing} weights={weights} onClose={close} />;
+  const dialog = editing !== undefined && list && (
+    <WeightDialog given={editing} weights={weights} onClose={() => edit(undefined)} />
+  );
   // Without the list, every tenant would seem to have the default weight.
   return { list, columns: list === undefined ? [] : columns, edit, dialog };
 }
@@ -129,45 +126,23 @@ interface DialogProps {
 }
 
 function WeightDialog({ given, weights, onClose }: DialogProps) {
-  const [typedKey, setKey] = useState(given);
-  const [text, setText] = useState(String(weights.get(given) ?? ''));
-  const key = typedKey.trim();
-  const save = async () => {
-    const [path, before] = [`/weights/${encodeURIComponent(key)}`, weights.get(key) ?? false];
-    const { weight } = await patch<Weight>(path, {
-      weight: text === '' ? false : Number(text),
-    });
-    lastChange.set({
-      text: `Weight of ${key} set to ${weight}.`,
-      undo: () => patch(path, { weight: before }),
-    });
-    onClose();
+  const change = ({ text }: Fields) => {
+    const key = given || text('key');
+    return setWeight(key, text('weight') !== '' && Number(text('weight')), weights.get(key));
   };
   return (
-    <FormDialog
-      title={given ? `Weight of ${given}` : 'Add a weight'}
-      verb="Save"
-      command={key && text && `reeve weights set ${shellWord(key)} ${text}`}
-      onSubmit={save}
-      onClose={onClose}
-    >
+    <ActionDialog title={given ? `Weight of ${given}` : 'Add a weight'} verb="Save" change={change} onClose={onClose}>
       <p>Tenants with waiting tasks share the slots in proportion to their weights, in every queue.</p>
       {given === '' && (
         <label class="field">
           Fairness key
-          <input
-            required
-            pattern=".*\S.*"
-            autocomplete="off"
-            value={typedKey}
-            onInput={({ currentTarget }) => setKey(currentTarget.value)}
-          />
+          <input required pattern=".*\S.*" autocomplete="off" name="key" />
         </label>
       )}
       <label class="field">
         Weight. Leave empty for the default of 1.
-        <input type="number" step="any" value={text} onInput={({ currentTarget }) => setText(currentTarget.value)} />
+        <input type="number" step="any" name="weight" defaultValue={weights.get(given)?.toString()} />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }

@@ -1,8 +1,8 @@
 import type { TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
-import { patch, remove } from '../../data/api.ts';
+import { handOverToken, revokeToken } from '../../data/changes.ts';
+import { ActionDialog } from '../actions/action-dialog.tsx';
 import { GuardedButton } from '../buttons/guarded-button.tsx';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
 import { PersonLink } from '../text/name-links.tsx';
 import { StatusIcon } from '../text/status.tsx';
 import { Time } from '../text/text.tsx';
@@ -10,7 +10,6 @@ import { type Column, Rows } from './rows.tsx';
 
 interface Props {
   readonly keys: readonly TokenSummary[];
-  readonly onChanged: () => void;
 }
 
 interface Opened {
@@ -19,17 +18,12 @@ interface Opened {
 }
 
 /** API keys, which can be handed over and revoked. */
-export function KeyTable({ keys, onChanged }: Props) {
+export function KeyTable({ keys }: Props) {
   const [opened, open] = useState<Opened>();
-  const close = () => open(undefined);
-  const finish = () => {
-    onChanged();
-    close();
-  };
   return (
     <>
       <Rows columns={listColumns(open)} rows={keys} keyOf={({ name }) => name} />
-      {opened && <opened.dialog name={opened.name} onClose={close} onDone={finish} />}
+      {opened && <opened.dialog name={opened.name} onClose={() => open(undefined)} />}
     </>
   );
 }
@@ -81,29 +75,29 @@ function renderExpiry({ expiresAt }: TokenSummary) {
 interface DialogProps {
   readonly name: string;
   readonly onClose: () => void;
-  readonly onDone: () => void;
 }
 
-function Revoke({ name, onClose, onDone }: DialogProps) {
-  const revoke = () => remove(`/tokens/${encodeURIComponent(name)}`).then(onDone);
-  const command = `reeve token revoke ${name}`;
+function Revoke({ name, onClose }: DialogProps) {
   return (
-    <FormDialog title={`Revoke ${name}?`} verb="Revoke" command={command} onSubmit={revoke} onClose={onClose}>
+    <ActionDialog title={`Revoke ${name}?`} verb="Revoke" change={() => revokeToken(name)} onClose={onClose}>
       <p>Requests that use this API key will be rejected. This cannot be undone.</p>
-    </FormDialog>
+    </ActionDialog>
   );
 }
 
-function HandOver({ name, onClose, onDone }: DialogProps) {
-  const handOver = (form: FormData) =>
-    patch(`/tokens/${encodeURIComponent(name)}`, { owner: form.get('owner') }).then(onDone);
+function HandOver({ name, onClose }: DialogProps) {
   return (
-    <FormDialog title={`Hand over ${name}`} verb="Hand over" onSubmit={handOver} onClose={onClose}>
+    <ActionDialog
+      title={`Hand over ${name}`}
+      verb="Hand over"
+      change={({ text }) => handOverToken(name, text('owner'))}
+      onClose={onClose}
+    >
       <p>The key will end with the access of its new owner. Its secret stays the same, so replace it soon.</p>
       <label class="field">
         New owner
         <input name="owner" required autocomplete="off" placeholder="grace@example.com" />
       </label>
-    </FormDialog>
+    </ActionDialog>
   );
 }

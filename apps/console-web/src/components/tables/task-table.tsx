@@ -8,15 +8,10 @@ import { State } from '../text/status.tsx';
 import { Tags } from '../text/tags.tsx';
 import { isWorkflow, shortId, taskName, trimPreview } from '../text/task-name.ts';
 import { Since, TerminalText, Time } from '../text/text.tsx';
+import type { Selection } from './use-selection.ts';
 
 /** Maximum number of tags per row. */
 const TAGS_SHOWN = 2;
-
-/** The selected tasks of a list. */
-export interface Selection {
-  readonly selected: ReadonlySet<string>;
-  readonly select: (taskIds: readonly string[], how: 'add' | 'remove') => void;
-}
 
 interface Props {
   readonly tasks: readonly TaskSummary[];
@@ -96,7 +91,7 @@ interface CheckboxProps {
 }
 
 function Checkbox({ taskIds, selection: { selected, select }, label }: CheckboxProps) {
-  const isChecked = taskIds.every((taskId) => selected.has(taskId));
+  const isChecked = taskIds.every((taskId) => selected.some((task) => task.taskId === taskId));
   return (
     <input
       type="checkbox"

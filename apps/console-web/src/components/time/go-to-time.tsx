@@ -1,20 +1,29 @@
 import { useState } from 'preact/hooks';
 import { type Filter, navigate, tasksHref } from '../../data/address.ts';
 import { useStore } from '../../data/store.ts';
-import { FormDialog } from '../dialogs/form-dialog.tsx';
+import { Failure } from '../actions/action-form.tsx';
+import { Dialog } from '../dialogs/dialog.tsx';
 import { zone } from '../text/format.ts';
 import { parseTypedTime, toUrlTime } from './typed-time.ts';
 
 /** Jumps to the tasks submitted up to a given time. */
 export function GoToTime({ filter }: { readonly filter: Filter }) {
   const [isOpen, setOpen] = useState(false);
+  const [errorText, setErrorText] = useState('');
   const where = useStore(zone);
-  const close = () => setOpen(false);
+  const close = () => {
+    setOpen(false);
+    setErrorText('');
+  };
   const goThere = async (form: FormData) => {
     // Use the end of the typed interval, so that 02:47 includes that whole minute.
     const { to } = parseTypedTime(String(form.get('time')));
     close();
     navigate(`${tasksHref(filter)}&before=${toUrlTime(to)}`);
+  };
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    goThere(new FormData(event.currentTarget as HTMLFormElement)).catch((error: Error) => setErrorText(error.message));
   };
   return (
     <>
@@ -22,15 +31,26 @@ export function GoToTime({ filter }: { readonly filter: Filter }) {
         Go to time…
       </button>
       {isOpen && (
-        <FormDialog title="Go to time" verb="Go" onSubmit={goThere} onClose={close}>
-          <label class="field">
-            Submission time{where === 'utc' && ' (UTC)'}
-            <input name="time" required autocomplete="off" placeholder="02:47" aria-describedby="time-forms" />
-          </label>
-          <p class="detail" id="time-forms">
-            For example 02:47, yesterday 14:00, 2026-12-23 02:47 or 2h ago
-          </p>
-        </FormDialog>
+        <Dialog title="Go to time" onClose={close}>
+          <form onSubmit={submit}>
+            <label class="field">
+              Submission time{where === 'utc' && ' (UTC)'}
+              <input name="time" required autocomplete="off" placeholder="02:47" aria-describedby="time-forms" />
+            </label>
+            <p class="detail" id="time-forms">
+              For example 02:47, yesterday 14:00, 2026-12-23 02:47 or 2h ago
+            </p>
+            <Failure text={errorText} />
+            <div class="actions">
+              <button type="button" class="secondary" onClick={close}>
+                Cancel
+              </button>
+              <button type="submit" class="primary">
+                Go
+              </button>
+            </div>
+          </form>
+        </Dialog>
       )}
     </>
   );

@@ -1,0 +1,155 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { address } from '../../data/address.ts';
+import { RequestError, sendWrite, type WriteOptions, type WriteRequest } from '../../data/api.ts';
+import type { Change } from '../../data/changes.ts';
+import { Store } from '../../data/store.ts';
+import { reloadReads } from '../../data/use-query.ts';
+
+/** The outcome of the last change, and a change that follows from it. */
+interface Notice {
+  readonly text: string;
+  readonly isError?: true;
+  readonly offer?: { readonly verb: 'Undo' | 'Try again'; readonly change: () => Change } | undefined;
+}
+
+export const notice = new Store<Notice | undefined>(undefined);
+
+/** For each resource, such as `/schedules/nightly`, the latest change if its outcome is unknown. */
+const unanswered = new Map<string, { readonly change: Change; readonly key: string }>();
+
+address.follow(() => {
+  notice.set(undefined);
+  unanswered.clear();
+});
+
+interface RunOptions<T> extends Omit<WriteOptions<T>, 'key'> {
+  readonly onDone?: ((response: T) => void) | undefined;
+  /** Default: keep it in `errorText`. */
+  readonly onError?: (error: RequestError, change: Change<T> | undefined) => void;
+}
+
+/** Makes one change at a time. This is the only way in which a page writes. */
+export function useAction() {
+  const [{ isBusy, errorText }, setState] = useState({ isBusy: false, errorText: '' });
+  // The state changes only with the next render, which a second event can precede.
+  const lock = useRef(false);
+  /** @param build throws a `RequestError` for invalid input */
+  const run = async <T>(build: () => Change<T>, { onDone, onError, ...options }: RunOptions<T> = {}) => {
+    if (lock.current) return;
+    lock.current = true;
+    setState({ isBusy: true, errorText: '' });
+    const { path } = address.value;
+    let [change, failure]: [Change<T> | undefined, string] = [undefined, ''];
+    try {
+      change = build();
+      const { response, sent } = await sendOnce(change, options).finally(reloadReads);
+      // A user who has left the page is not taken anywhere else.
+      if (address.value.path === path) onDone?.(response);
+      notice.set(sent.done && { text: sent.done(response), offer: toUndoOffer(sent) });
+    } catch (error) {
+      if (onError === undefined) failure = describeFailure(error as RequestError);
+      else onError(error as RequestError, change);
+    }
+    lock.current = false;
+    setState({ isBusy: false, errorText: failure });
+  };
+  return { isBusy, errorText, run };
+}
+
+function toUndoOffer({ undo }: Change): Notice['offer'] {
+  // An undo knows nothing of the state that it replaces, so it cannot be undone.
+  return undo && { verb: 'Undo', change: () => ({ ...undo(), undo: undefined }) };
+}
+
+/** A change that may have been applied. Repeating it sends the same idempotency key. */
+export class UnansweredError extends RequestError {}
+
+async function sendOnce<T>(change: Change<T>, options: Omit<WriteOptions<T>, 'key'>) {
+  const resource = [change.request].flat()[0]?.path.split('/', 3).join('/') ?? '';
+  const before = unanswered.get(resource);
+  const attempt = before && identify(before.change) === identify(change) ? before : { change, key: createKey() };
+  const { key, change: sent } = attempt;
+  unanswered.delete(resource);
+  try {
+    const { request } = sent;
+    const response =
+      'path' in request ? await sendWrite(request, { ...options, key }) : ((await sendEach(request, key)) as T);
+    return { response, sent };
+  } catch (error) {
+    if (isRefusal(error)) throw error;
+    unanswered.set(resource, attempt);
+    const { message, problem } = error as RequestError;
+    const advice =
+      `${problem?.advice ?? ''} The change may have been applied. Trying again does not apply it twice.`.trim();
+    throw new UnansweredError({ detail: message, advice });
+  }
+}
+
+/** The server scopes a key to its task, so the requests share one. */
+async function sendEach(requests: readonly WriteRequest[], key: string) {
+  const results = await Promise.allSettled(requests.map((request) => sendWrite(request, { key })));
+  for (const result of results) if (result.status === 'rejected' && !isRefusal(result.reason)) throw result.reason;
+  return results;
+}
+
+/** Leaves out the run of a retry: the unanswered request may have caused the newer one that the page shows by now. */
+function identify({ request }: Change): string {
+  return JSON.stringify([request].flat().map(({ body, ...rest }) => [rest, { ...body, finishedUntil: undefined }]));
+}
+
+function isRefusal(error: unknown): boolean {
+  const { status = 500 } = error instanceof RequestError ? error.problem : {};
+  // A 429 or a 401 turns a repeat away without looking at its key.
+  return status < 500 && ![401, 408, 429].includes(status);
+}
+
+/** Builds a UUIDv7, the only kind of idempotency key that goes with every option of a submit. */
+export function createKey(): string {
+  const random = Array.from(crypto.getRandomValues(new Uint8Array(18)), (byte) => (byte % 16).toString(16)).join('');
+  const digits = `${Date.now().toString(16).padStart(12, '0')}7${random.slice(0, 3)}8${random.slice(3)}`;
+  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+}
+
+export function describeFailure({ message, problem }: RequestError): string {
+  return [message, problem?.advice].filter(Boolean).join(' ');
+}
+
+/** The server's description of a change. */
+export interface Plan<T> {
+  /** The latest one, which stays until the next arrives. */
+  readonly data?: T | undefined;
+  readonly error?: RequestError | undefined;
+  /** Whether `data` describes the change as it is now. */
+  readonly isReady: boolean;
+}
+
+/** Sends a change as a dry run, and again whenever its request or `round` changes. */
+export function usePlan<T>(
+  change: Change | undefined,
+  { delayMs = 0, round }: { readonly delayMs?: number; readonly round?: unknown } = {},
+): Plan<T> {
+  const [answer, setAnswer] = useState<Omit<Plan<T>, 'isReady'> & { readonly asked?: string }>({});
+  const [request] = [change?.request].flat();
+  const asked = JSON.stringify([request, round]);
+  useEffect(() => {
+    if (request === undefined) return;
+    let isStale = false;
+    const show = (outcome: typeof answer) => isStale || setAnswer({ ...outcome, asked });
+    const timer = setTimeout(() => {
+      sendWrite<T>({ ...request, body: { ...request.body, dryRun: true } }).then(
+        (data) => show({ data }),
+        (error: RequestError) => show({ error }),
+      );
+    }, delayMs);
+    return () => {
+      isStale = true;
+      clearTimeout(timer);
+    };
+  }, [asked]);
+  const isCurrent = answer.asked === asked;
+  return {
+    data: answer.data,
+    error: isCurrent ? answer.error : undefined,
+    isReady: isCurrent && answer.error === undefined,
+  };
+}

@@ -51,7 +51,7 @@ interface DatabaseRow {
 /**
  * Decides whether a process has the cluster's store. The tree names the database, the database names the bucket, and
  * the bucket holds a marker with the database's id. If the tree's entry or the marker is missing, the store must have
- * the blobs that are in use. See ADR 71.
+ * the blobs that are in use. See ADR 54.
  *
  * Methods throw HistoryError: `blob_store_unusable` for a wrong store, and `blob_store_failing` if it cannot answer.
  */

@@ -1,4 +1,4 @@
-/* Which pending signals the signal step of a workflow may take. See ADR 67. */
+/* Which pending signals the signal step of a workflow may take. See ADR 61. */
 
 import type { TransactionPart } from '@reeve/client';
 import { FamilyRecord, findFanOutKind, type SignalRecord, type TaskId } from '@reeve/tasks';

@@ -65,7 +65,7 @@ const DETAILS = Object.entries({
   'e2e/console': [
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
-    ...['every-action', 'http-contract', 'long-runs', 'rights-pages', 'sensitive-details'],
+    ...['every-action', 'failed-reads', 'http-contract', 'long-runs', 'rights-pages', 'sensitive-details'],
   ],
   'e2e/coordinator': ['backup', 'membership', 'memory-full', 'migrate-tasks', 'restore-ensemble'],
   'e2e/deployment': [

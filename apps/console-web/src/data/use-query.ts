@@ -38,7 +38,7 @@ export function useQuery<T>(path: string | undefined, follow: Follow = 'news'): 
       remember(path, read);
       setLatest((before) => {
         // The offline banner dates the data, and replacing the page would discard the input of an open dialog.
-        const isKept = read.is === 'failed' && before?.path === path && before.read.is === 'ready';
+        const isKept = isTransient(read) && before?.path === path && before.read.is === 'ready';
         return isKept && (findOutage() || document.querySelector('dialog[open]')) ? before : { path, read };
       });
     });
@@ -84,10 +84,10 @@ function poll(path: string, follow: Follow, onRead: (read: Read<unknown>) => voi
     );
     if (isStopped) return;
     onRead(read);
-    const status = read.is === 'failed' ? (read.error.problem.status ?? 503) : 200;
-    failures = status >= 500 || status === 429 ? failures + 1 : 0;
+    failures = isTransient(read) ? failures + 1 : 0;
+    if (follow !== 'news' && failures === 0) return;
     // Each repeat of a refused request would be another refusal in the audit log.
-    if (status === 403 || (follow !== 'news' && failures === 0)) return;
+    if (read.is === 'failed' && read.error.problem.status === 403) return;
     timer = setTimeout(() => {
       if (updateCount.value !== updates) return refresh();
       unfollow = updateCount.follow(refresh);
@@ -99,6 +99,12 @@ function poll(path: string, follow: Follow, onRead: (read: Read<unknown>) => voi
     isStopped = true;
     stopWaiting();
   };
+}
+
+function isTransient(read: Read<unknown>): boolean {
+  if (read.is !== 'failed') return false;
+  const { status } = read.error.problem;
+  return status === undefined || status === 429 || status >= 500;
 }
 
 function remember(path: string, read: Read<unknown>): void {

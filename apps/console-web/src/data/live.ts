@@ -2,7 +2,7 @@ import type { Overview, QueueSummary } from '@reeve/console/answers';
 import { type OverviewChanges, withChanges } from '@reeve/console/overview-changes';
 import { request } from './api.ts';
 import { reconnectDelayMs } from './reconnect.ts';
-import { authState, checkSession, may } from './session.ts';
+import { authState, checkSession, getRights, may } from './session.ts';
 import { Store } from './store.ts';
 
 /** State of live updates. */
@@ -45,7 +45,11 @@ export function findOutage(): { readonly service: string; readonly since: number
 /** Subscribes to live updates while the user is signed in and the tab is visible. */
 export function startLive(): void {
   document.addEventListener('visibilitychange', followVisibility);
+  let rights = '';
   authState.follow(() => {
+    // Other changes of the session must not resume a paused page.
+    if (rights === JSON.stringify(getRights())) return;
+    rights = JSON.stringify(getRights());
     if (!may('read')) {
       overview.set(undefined);
       queueSummaries.set(undefined);

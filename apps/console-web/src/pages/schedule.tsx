@@ -102,7 +102,7 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
         of={[
           ['Runs', <code key="">{formatRule(schedule)}</code>, 'wide'],
           work.kind === 'handler'
-            ? ['Handler', <HandlerLink key="" name={work.handler} />]
+            ? ['Handler', <HandlerLink key="" name={work.handler} />, 'wide']
             : ['Command', <code key="">{work.shell ?? work.argv.join(' ')}</code>, 'wide'],
           ['Queue', <QueueLink key="" name={queue} />],
           ['Author', schedule.by?.[0] && <PersonLink key="" name={schedule.by[0]} />],

@@ -39,17 +39,18 @@ export function Subscriptions() {
     },
     {
       head: 'Actions',
+      is: 'actions',
       cell: (subscription) => (
-        <div class="row-actions">
-          <GuardedButton needs="submit" look="quiet" onClick={() => setOpen({ Dialog: EmitDialog, subscription })}>
+        <>
+          <GuardedButton needs="submit" onClick={() => setOpen({ Dialog: EmitDialog, subscription })}>
             Emit…
           </GuardedButton>
           {subscription.workers === 0 && (
-            <GuardedButton look="quiet" onClick={() => setOpen({ Dialog: RemoveDialog, subscription })}>
+            <GuardedButton onClick={() => setOpen({ Dialog: RemoveDialog, subscription })}>
               Remove…
             </GuardedButton>
           )}
-        </div>
+        </>
       ),
     },
   ];

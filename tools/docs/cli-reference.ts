@@ -2,9 +2,12 @@ import type { Command, Option } from 'commander';
 import { buildProgram } from '../../apps/cli/src/build-program.ts';
 import { anchorFor } from '../map-paths.ts';
 import { page, pageHeader, prose, table } from './markdown.ts';
+import { createSharedTables, type SectionTable } from './shared-rows.ts';
 
 /** An option that at least this many commands share is listed once. */
 const COMMON_MIN = 30;
+
+const HEAD = ['Parameter', 'Description'];
 
 /** The `reeve` command with all its subcommands loaded. */
 export async function loadProgram(): Promise<Command> {
@@ -26,18 +29,19 @@ export async function cliReference(): Promise<string> {
     `[\`${command.name()}\`](#${anchorFor(fullName(command))})`,
     prose(command.summary() || command.description()),
   ]);
+  const sectionTable = createSharedTables(HEAD);
   return page(
     pageHeader('CLI reference', 'the command definitions in apps/cli'),
     'See also [JSON output](json-output.md), [exit codes](errors.md#exit-codes) and [environment variables](configuration.md).',
     table(['Command', 'Description'], index),
     '## Common options',
     'Most commands accept these options. Where a command has its own `-n`, write `--namespace`, or put `-n` before the command.',
-    optionTable(program, [...common.values()]),
-    ...commands.flatMap((command) => section(command, common)),
+    table(HEAD, optionRows(program, [...common.values()])),
+    ...commands.flatMap((command) => section(command, common, sectionTable)),
   );
 }
 
-function section(command: Command, common: ReadonlyMap<string, Option>): string[] {
+function section(command: Command, common: ReadonlyMap<string, Option>, sectionTable: SectionTable): string[] {
   const help = command.createHelp();
   const own = visibleOptions(command).filter((option) => !common.has(optionKey(option)));
   const described = help.visibleArguments(command).filter(({ description }) => description !== '');
@@ -47,21 +51,17 @@ function section(command: Command, common: ReadonlyMap<string, Option>): string[
     `${command.parent?.parent ? '###' : '##'} ${fullName(command)}`,
     prose(command.description()),
     isGroup ? '' : `\`\`\`\n${help.commandUsage(command)}\n\`\`\``,
-    table(
-      ['Argument', 'Description'],
-      described.map((argument) => [`\`${argument.name()}\``, prose(help.argumentDescription(argument))]),
-    ),
-    optionTable(command, own),
+    sectionTable(fullName(command), [
+      ...described.map((argument) => [`\`${argument.name()}\``, prose(help.argumentDescription(argument))]),
+      ...optionRows(command, own),
+    ]),
     trailer === '' ? '' : `\`\`\`console\n${trailer}\n\`\`\``,
   ];
 }
 
-function optionTable(command: Command, options: readonly Option[]): string {
+function optionRows(command: Command, options: readonly Option[]): string[][] {
   const help = command.createHelp();
-  return table(
-    ['Option', 'Description'],
-    options.map((option) => [`\`${option.flags}\``, prose(help.optionDescription(option))]),
-  );
+  return options.map((option) => [`\`${option.flags}\``, prose(help.optionDescription(option))]);
 }
 
 /** The text that `addHelpText` appends, usually examples. Commander exposes it only by printing it. */

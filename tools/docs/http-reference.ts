@@ -1,6 +1,7 @@
 import { openApi } from '../../apps/console/src/api/openapi.ts';
 import { anchorFor } from '../map-paths.ts';
 import { codeList, page, pageHeader, prose, table } from './markdown.ts';
+import { createSharedTables } from './shared-rows.ts';
 
 interface Schema {
   readonly $ref?: string;
@@ -65,33 +66,37 @@ export function httpReference(): string {
     operation['x-right'] ?? '',
     prose(operation.summary),
   ]);
+  const sectionTable = createSharedTables(['Parameter', 'In', 'Type', 'Description']);
   return page(
     pageHeader('HTTP API reference', 'the routes in apps/console'),
     INTRODUCTION,
     table(['Route', 'Right', 'Description'], index),
-    ...routes.flatMap(({ title, operation }) => [`## ${title}`, ...section(operation, resolve)]),
+    ...routes.flatMap(({ title, operation }) => [
+      `## ${title}`,
+      `${prose(operation.summary)}.`,
+      prose(operation.description ?? ''),
+      sectionTable(title, inputRows(operation, resolve)),
+      describeResponse(operation, resolve),
+    ]),
   );
 }
 
-function section(operation: Operation, resolve: Resolve): string[] {
-  const { summary, description = '', parameters = [], requestBody, responses } = operation;
+function inputRows({ parameters = [], requestBody }: Operation, resolve: Resolve): string[][] {
   const inputs = [...parameters.filter((one) => one.in !== 'path'), ...bodyFields(requestBody, resolve)];
-  const rows = inputs.map((input) => [
+  return inputs.map((input) => [
     `\`${input.name}\`${input.required ? ' (required)' : ''}`,
     input.in,
     typeName(input.schema, resolve),
     prose(input.description ?? resolve(input.schema).description ?? ''),
   ]);
+}
+
+function describeResponse({ responses }: Operation, resolve: Resolve): string {
   const successes = Object.entries(responses).filter(([status]) => status.startsWith('2'));
   const [, response] = successes[0] ?? [];
   const fields = bodyFields(response, resolve).map(({ name }) => name);
   const content = codeList(fields.length > 0 ? fields : Object.keys(response?.content ?? {}));
-  return [
-    `${prose(summary)}.`,
-    prose(description),
-    table(['Parameter', 'In', 'Type', 'Description'], rows),
-    `Response ${successes.map(([status]) => status).join(' or ')}: ${content}`,
-  ];
+  return `Response ${successes.map(([status]) => status).join(' or ')}: ${content}`;
 }
 
 /** The top-level fields of a body. A field of a union is required only if every variant requires it. */
@@ -119,5 +124,7 @@ function typeName(schema: Schema, resolve: Resolve): string {
     if (variant.items !== undefined) return `array of ${typeName(variant.items, resolve)}`;
     return [variant.type ?? 'any'].flat().join(' or ');
   });
+  const [first, second, ...rest] = new Set(names);
+  if (second === `array of ${first}` && rest.length === 0) return `${first} (one or more)`;
   return [...new Set(names)].join(' or ');
 }

@@ -9,6 +9,7 @@ import { LOG_EVENT_ACTIONS } from '../docs/log-event-actions.ts';
 import { findLogEvents, logEventsReference } from '../docs/log-events-reference.ts';
 import { findMetrics, metricsReference } from '../docs/metrics-reference.ts';
 import { serveJsonSchema, serveReference } from '../docs/serve-reference.ts';
+import { createSharedTables } from '../docs/shared-rows.ts';
 import { listPages, read, root } from '../source-files.ts';
 
 const logEvents = findLogEvents();
@@ -49,6 +50,16 @@ test('findMetrics() reads options objects, helper calls and positional arguments
     { name: 'b', type: 'gauge', help: 'Three', labels: ['namespace', 'state'] },
     { name: 'c', type: 'summary', help: 'Four', labels: [] },
   ]);
+});
+
+test('createSharedTables() links identical long rows to the section that printed them', () => {
+  const render = createSharedTables(['Name', 'Text']);
+  const long = ['a', 'x'.repeat(200)];
+  const short = ['b', 'y'];
+  expect(render('first', [long, short])).toContain(`| a | ${long[1]} |`);
+  expect(render('second', [short, long])).toBe('As in [`first`](#first): b, a.');
+  expect(render('third', [long])).toBe('As in [`first`](#first): a.');
+  expect(render('fourth', [['a', 'z'], short])).toBe('| Name | Text |\n|---|---|\n| a | z |\n| b | y |');
 });
 
 test('every reeve command line in the manual uses existing commands and flags', async () => {

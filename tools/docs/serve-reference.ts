@@ -2,7 +2,7 @@ import { descend, type KeySchema, listKeys } from '../../apps/cli/src/serve/conf
 import { createJsonSchema } from '../../apps/cli/src/serve/config/schema.ts';
 import { codeList, page, pageHeader, table } from './markdown.ts';
 
-const INTRODUCTION = `The configuration file of [\`reeve serve\`](serve.md) is YAML or JSON. Every key is optional. For completion in an editor, point it
+const INTRODUCTION = `The configuration file of [\`reeve serve\`](../operations/serve.md) is YAML or JSON. Every key is optional. For completion in an editor, point it
 at the JSON Schema in the package:
 
 \`\`\`yaml

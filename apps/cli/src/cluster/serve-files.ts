@@ -222,7 +222,7 @@ function formatTargets(files: ClusterFiles): string {
   return `${JSON.stringify([{ targets: listHosts(files).map((host) => findHttpAddress(files, host)) }], null, 2)}\n`;
 }
 
-const CONFIG = `# Settings of "reeve serve"; see docs/reference/serve.md. Edit them in the directory that "reeve init" wrote,
+const CONFIG = `# Settings of "reeve serve"; see docs/reference/serve-file.md. Edit them in the directory that "reeve init" wrote,
 # and install them with "reeve cluster apply".
 id: ID
 host: HOST

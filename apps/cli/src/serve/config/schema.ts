@@ -121,7 +121,7 @@ function http(f: Fields) {
 function metrics(f: Fields) {
   return section({
     token: f.secret.describe(
-      'Bearer token that a scraper must send, or several, one per line. Default: see [Metrics](serve.md#metrics-endpoint).',
+      'Bearer token that a scraper must send, or several, one per line. Default: see [Metrics](../operations/serve.md#metrics-endpoint).',
     ),
     public: f.boolean.describe('Serve metrics without a token'),
   });
@@ -136,7 +136,9 @@ function coordinator(f: Fields) {
     superUser: f.text.describe('SASL user who may change the members'),
     ensembleSecretFile: f.file.describe('Shared secret that authenticates the members to each other'),
     logDir: f.path.describe('Directory for the transaction log. Default: `dataDir`.'),
-    memoryLimit: f.size(64).describe('Memory that the coordinator may use. Default: see [Memory](serve.md#memory).'),
+    memoryLimit: f
+      .size(64)
+      .describe('Memory that the coordinator may use. Default: see [Memory](../operations/serve.md#memory).'),
     tick: f.sessionTimeout.describe('Tick time; session timeouts range from 2 to 20 ticks. Default: `2s`.'),
     settings: f.map(f.scalar).describe('Other [zoo.cfg](zoo-cfg.md) keys, such as `audit.enable: true`'),
   });
@@ -211,7 +213,7 @@ function webConsole(f: Fields) {
     groupsSeparator: f.checked('text', groupsSeparator).describe('Separator of those groups. Default: a comma.'),
     grant: f
       .list(f.checked('text', parseGrant))
-      .describe('[Grants](sign-in.md#grants), such as `group:on-call=read,operate`'),
+      .describe('[Grants](../operations/single-sign-on.md#grants), such as `group:on-call=read,operate`'),
     oidcIssuer: f
       .checked('URL', issuerUrl)
       .describe('OpenID Connect provider for [single sign-on](../operations/single-sign-on.md)'),

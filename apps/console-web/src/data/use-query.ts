@@ -32,18 +32,18 @@ export function reloadReads(): void {
 export function useQuery<T>(path: string | undefined, follow: Follow = 'news'): Read<T> {
   const [latest, setLatest] = useState<{ readonly path: string; readonly read: Read<unknown> }>();
   const reloads = useStore(reloadCount);
+  const read = path === undefined ? PENDING : latest?.path === path ? latest.read : (cache.get(path) ?? PENDING);
   useEffect(() => {
     if (path === undefined) return;
-    return poll(path, follow, (read) => {
-      remember(path, read);
-      setLatest((before) => {
-        // The offline banner dates the data, and replacing the page would discard the input of an open dialog.
-        const isKept = isTransient(read) && before?.path === path && before.read.is === 'ready';
-        return isKept && (findOutage() || document.querySelector('dialog[open]')) ? before : { path, read };
-      });
+    let hasData = read.is === 'ready';
+    return poll(path, follow, (next) => {
+      // The offline banner dates the data, and replacing the page would discard the input of an open dialog.
+      if (hasData && isTransient(next) && (findOutage() || document.querySelector('dialog[open]'))) return;
+      hasData = next.is === 'ready';
+      remember(path, next);
+      setLatest({ path, read: next });
     });
   }, [path, follow, reloads]);
-  const read = path === undefined ? PENDING : latest?.path === path ? latest.read : (cache.get(path) ?? PENDING);
   // A 404 is an answer, which the page that expects it explains.
   useListed(readErrors, read.is === 'failed' && read.error.problem.status !== 404 ? read.error : undefined);
   return read as Read<T>;

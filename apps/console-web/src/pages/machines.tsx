@@ -33,12 +33,15 @@ export function MachinesPage() {
   const running = useRunningTasks();
   const failed = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
   if (read.is !== 'ready') return <Pending of={read} />;
-  // Without the drains, a drained host would look available.
-  if (fleets.is !== 'ready') return <Pending of={fleets} />;
   const { data } = read;
-  const hosts = groupByHost(data.workers, fleets.data.hosts);
+  // The workers report the drains too, except those of hosts without a worker.
+  const known: readonly KnownHost[] =
+    fleets.is === 'ready'
+      ? fleets.data.hosts
+      : data.workers.flatMap(({ record, drain }) => (record && drain ? { host: record.host, drain } : []));
+  const hosts = groupByHost(data.workers, known);
   const confirmDrain = ({ host, busy }: Host) =>
-    setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, fleets.data.hosts) });
+    setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, known) });
   const slots = hosts.reduce((sum, host) => sum + host.slots, 0);
   return (
     <>

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from '@jest/globals';
 import { type AuditEvent, type AuditPosition, type AuditQuery, toAuditEntry } from '@reeve/tasks/audit';
 import { eraseAudit, insertAudit, listAudit, pruneAudit, readAuditEnds } from '../src/database/audit-table.ts';
 import type { Driver } from '../src/database/driver.ts';
-import { range } from './runs.ts';
+import { idOf, range } from './runs.ts';
 
 const KEY: AuditEvent = { by: 'Ada\0\ud800', action: 'key.create', object: 'key:ci', call: 'POST /tokens' };
 const SIGNAL: AuditEvent = { by: 'app', action: 'task.signal', call: 'POST /tasks/{id}/signals/{name}' };
@@ -53,6 +53,20 @@ export function testAuditContract(getDriver: () => Driver): void {
     expect(await listAll({ by: 'app', since: 4, until: 6 })).toEqual(['e5', 'e4']);
     expect(await getDriver().transaction((sql) => eraseAudit(sql, 'a'))).toBe('done');
     expect([await listAll(), await listAll({}, 'b')]).toEqual([[], ['e9']]);
+  });
+
+  test('listAudit() finds a part of a name or an address, and the short id of a task', async () => {
+    const changed = { by: 'ada@example.com', action: 'task.cancel', call: 'POST /tasks/change' } as const;
+    await insert([
+      entryAt(1, { ...changed, object: `task:${idOf(0xab)}`, address: '10.0.0.7' }),
+      entryAt(2, { ...changed, taskIds: [idOf(0xab), idOf(2)] }),
+      ...range(30).map((n) => entryAt(n + 3, { ...SIGNAL, by: `app-${n}`, object: `task:${idOf(n + 3)}` })),
+    ]);
+    const short = idOf(0xab).slice(-8);
+    for (const query of [{ by: 'ADA' }, { by: '@example' }, { object: short }, { object: `task:${short}` }])
+      expect([query, await listAll(query)]).toEqual([query, ['e2', 'e1']]);
+    expect([await listAll({ address: '0.0.7' }), await listAll({ by: 'a_a' })]).toEqual([['e1'], []]);
+    expect(await listAll({ by: 'app-', limit: 7 })).toHaveLength(30);
   });
 
   test('pruneAudit() makes room in the largest category, deletes by age in all, and says where each ends', async () => {

@@ -70,7 +70,7 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
       const { runs, next } = await reader.list({ filter, limit, sensitive: { mail: ['user'] } });
       return [runs.map(({ taskId }) => taskId), next];
     };
-    for (const filter of [{ text: ['ada'] }, { cause: [toCause(ERROR).id] }])
+    for (const filter of [{ text: ['ada'] }, { search: 'ada' }, { cause: [toCause(ERROR).id] }])
       expect(await list(filter, 1)).toEqual([[idOf(0)], undefined]);
     expect(await list({ text: ['welcome'] }, 2)).toEqual([[idOf(3), idOf(2)], idOf(2)]);
     expect(await list({ cause: ['code:timed_out'] }, 9)).toEqual([[3, 2, 1].map(idOf), undefined]);
@@ -228,6 +228,10 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
       [{ parent: [idOf(0)], retryOf: [idOf(1)], repeat: 'once' }, (n) => n % 400 === 0],
       [{ rootsOnly: true, queue: ['q1'] }, (n) => n % 3 === 1 && n % 400 !== 0],
       [{ command: ['tar'], text: ['%_done'] }, (n) => n === 7],
+      [{ search: idOf(1_001).slice(-8) }, (n) => n % 256 === 1_001 % 256],
+      [{ search: 'Q1 plan=2' }, (n) => n % 3 === 1 && n % 5 === 2],
+      [{ search: 'tar %_done' }, (n) => n === 7],
+      [{ search: 'tar %_done', payloadQueues: ['q0'] }, () => false],
       [{ text: ['n 1_9'] }, () => false],
       [{ handler: ['echo'], until: START + 9_000 }, (n) => n < 9 && n !== 7 && n !== 3],
       [{ since: START + 1_040_000 }, (n) => n >= 1_040 || n === 3],
@@ -240,6 +244,12 @@ export function testDatabaseContract(start: () => Promise<DatabaseOptions>): voi
         ids: all.filter(matches).reverse().map(idOf),
       });
     }
+  });
+
+  test('list() finds the cause of a run that was stored under another cause id', async () => {
+    await writer.insert('a', [makeRun(1, { status: { outcome: 'failed', error: ERROR } })]);
+    await driver.query("UPDATE reeve_runs SET cause = 'earlier'");
+    expect(await listAll({ cause: [toCause(ERROR).id] })).toEqual([idOf(1)]);
   });
 
   test('list() follows the rarest condition, whichever comes first', async () => {

@@ -258,11 +258,11 @@ described('console pages', () => {
     const held = new Promise<void>((resolve) => {
       answer = resolve;
     });
-    await page.route('**/tasks/groups*', async (route) => {
+    await page.route('**/tasks?search=*', async (route) => {
       await held;
       await route.continue();
     });
-    const asked = page.waitForRequest('**/tasks/groups*');
+    const asked = page.waitForRequest('**/tasks?search=*');
     await page.keyboard.press('/');
     await page.keyboard.type('resize');
     await page.keyboard.press('Enter');

@@ -133,6 +133,8 @@ export const TABLE: readonly Row[] = [
   row('GET tasks', [['read'], 'list']),
   row('GET tasks by id', [['read'], 'list'], ({ taskId }) => ({ url: `tasks?id=${taskId}` })),
   row('GET tasks by text', [['read', 'payloads'], 'list'], () => ({ url: 'tasks?text=secret' })),
+  row('GET tasks by words', [['read'], 'list'], () => ({ url: 'tasks?search=none' })),
+  row('GET tasks by output', [['read', 'payloads'], 'free'], () => ({ url: 'tasks?cause=a.b' })),
   row('GET tasks/groups', [['read'], 'list'], () => ({ url: 'tasks/groups?by=queue' })),
   row('GET tasks/counts', [['read'], 'list'], ({ queue }) => ({ url: `tasks/counts?queue=${queue}`, trace: '"failed":1' })),
   row('GET tasks/previews', [['payloads'], 'list'], ({ taskId }) => ({ url: `tasks/previews?id=${taskId}` })),

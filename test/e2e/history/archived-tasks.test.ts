@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { Failures } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
 import { changeTasks } from '@reeve/sdk/changing';
@@ -68,7 +69,7 @@ beforeAll(async () => {
   const steps = { a: { task: { argv: ['true'] } }, b: { task: { argv: ['true'] }, after: ['a'] } };
   ids = {
     loud: await submit('seq 20000', '42'),
-    failed: await submit('exit 3', '42'),
+    failed: await submit('echo disk full >&2; exit 3', '42'),
     live: await submit('true', '42'),
     tagged: await submit('true', '7'),
     workflow: (await sdk.workflows.submit('two', { steps }, null, { queue: 'jobs' })).taskId,
@@ -177,6 +178,28 @@ describe('archived tasks', () => {
     expect([...first.tasks, ...second.tasks].map(({ taskId }) => taskId)).toEqual(expected);
   });
 
+  test('are found by their short id, a tag value and the words of their command', async () => {
+    const find = async (search: string) =>
+      (await web.ask<TaskPage>(`/tasks?${new URLSearchParams({ search })}`)).tasks.map(({ taskId }) => taskId);
+    expect([await find(ids.tagged.slice(-8)), await find('JOBS seq')]).toEqual([[ids.tagged], [ids.loud]]);
+    expect(await find('42')).toEqual([ids.live, ids.failed, ids.loud]);
+    const { stdout } = await run('tasks', 'list', '--search', '42', '--search', 'true');
+    expect(stdout.match(/^[0-9a-f-]{36}/gm)).toEqual([ids.live]);
+  });
+
+  test('are grouped with their output in a time range, which needs the "payloads" right', async () => {
+    const { causes } = await web.ask<Failures>('/failures?archived&finishedSince=1h');
+    expect(causes).toMatchObject([{ archived: 1, error: { message: '"sh" exited with code 3: disk full' } }]);
+    const cause = causes[0]?.error.cause;
+    expect(await web.ask(`/tasks?cause=${cause}`)).toMatchObject({ tasks: [{ taskId: ids.failed }] });
+    expect(await web.ask(`/failures?archived&finishedSince=${Date.now()}`)).toMatchObject({ causes: [] });
+    const { key } = await web.ask('/tokens', { name: 'reader', may: ['read'] });
+    const read = (path: string) => web.send(`/api/v1${path}`, { headers: { authorization: `Bearer ${key}` } });
+    expect((await read('/failures?archived')).body).toContain('exited with code 3"');
+    expect((await read(`/tasks?cause=${cause}`)).status).toBe(403);
+    expect(JSON.parse((await read('/tasks?search=seq')).body)).toMatchObject({ tasks: [] });
+  });
+
   test('keep their full log after the worker is gone', async () => {
     expect((await run('tasks', 'logs', ids.loud)).stdout).toBe(NUMBERS);
     const headers = { authorization: `Bearer ${web.key}` };
@@ -227,6 +250,10 @@ describe('archived tasks', () => {
       await page.getByRole('button', { name: 'Retry all…' }).click();
       await page.getByText('Leaves out 1 archived task').waitFor();
       await page.keyboard.press('Escape');
+      await search('two');
+      await page.locator(`tr[data-task="${ids.workflow}"]`).getByText('archived').waitFor();
+      await search(ids.loud.slice(-8));
+      await page.getByText('19999').waitFor();
       await search(ids.workflow);
       await page.getByRole('button', { name: 'Retry from start…' }).waitFor();
       await expectCount(page.getByRole('button', { name: /^Retry/ }), 1);

@@ -1,3 +1,4 @@
+import { FILTER_NAMES } from './search-syntax.ts';
 import { Store } from './store.ts';
 
 /** The current URL, which holds all view state so that it can be shared. */
@@ -42,31 +43,6 @@ export function followLinks(): void {
     navigate(link.pathname + link.search);
   });
 }
-
-/** Filter fields in display order. */
-export const FILTER_NAMES = [
-  'state',
-  'phase',
-  'awaitingSignal',
-  'queue',
-  'handler',
-  'command',
-  'schedule',
-  'parent',
-  'retryOf',
-  'cause',
-  'key',
-  'fairnessKey',
-  'worker',
-  'host',
-  'release',
-  'pinnedTo',
-  'text',
-  'since',
-  'until',
-  'finishedSince',
-  'finishedUntil',
-] as const;
 
 /** A task filter in the format of API request bodies. */
 export type Filter = Readonly<Record<string, string | readonly string[]>>;

@@ -1,8 +1,9 @@
 import type { AuditLog } from '@reeve/console/answers';
+import { isRelativeTime, parseTime, type TimeZoneChoice } from '@reeve/console/moment';
 import { AUDIT_ACTIONS, AUDIT_CATEGORIES, AUDIT_OUTCOMES, describeGap } from '@reeve/tasks/audit-actions';
 import { Pending } from '../components/layout/pending.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
-import { countText } from '../components/text/format.ts';
+import { countText, zone } from '../components/text/format.ts';
 import { Count, Empty, Time } from '../components/text/text.tsx';
 import { address, navigate } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
@@ -14,18 +15,19 @@ const PER_CATEGORY = 20;
 
 const FIELDS = [
   { name: 'by', label: 'User or key' },
+  { name: 'address', label: 'Address' },
   { name: 'action', label: 'Action', values: AUDIT_ACTIONS },
-  { name: 'object', label: 'Object', example: 'key:ci' },
+  { name: 'object', label: 'Object', example: 'key:ci, task id' },
   { name: 'outcome', label: 'Outcome', values: AUDIT_OUTCOMES },
   { name: 'category', label: 'Category', values: AUDIT_CATEGORIES },
   { name: 'since', label: 'Since', example: '7d' },
-  { name: 'until', label: 'Until', example: '2026-01-31 (UTC)' },
+  { name: 'until', label: 'Until', example: '2026-01-31, inclusive' },
 ] as const;
 
 /** The audit log. Its filters are those of the API, and are part of the URL. */
 export function AuditPage() {
   const { query } = useStore(address);
-  const search = query.toString();
+  const search = toApiQuery(query, useStore(zone));
   // Task traffic would make a live page query history every second.
   const read = useQuery<AuditLog>(`/audit?${search || `perCategory=${PER_CATEGORY}`}`, 'once');
   return (
@@ -35,6 +37,20 @@ export function AuditPage() {
       {read.is === 'ready' ? <Listing log={read.data} query={query} /> : <Pending of={read} />}
     </>
   );
+}
+
+/** Reads typed times as the table shows them: in the page's zone. `until` includes the day or minute that it names. */
+function toApiQuery(query: URLSearchParams, clocks: TimeZoneChoice): string {
+  const converted = new URLSearchParams(query);
+  for (const [name, end] of [
+    ['since', 'from'],
+    ['until', 'to'],
+  ] as const) {
+    const text = query.get(name) ?? '';
+    const span = isRelativeTime(text) ? undefined : parseTime(text, { now: Date.now(), clocks });
+    if (span !== undefined) converted.set(name, `${span[end]}`);
+  }
+  return converted.toString();
 }
 
 function Filters({ query, onUnchanged }: { readonly query: URLSearchParams; readonly onUnchanged: () => void }) {

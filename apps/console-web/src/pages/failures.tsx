@@ -7,11 +7,12 @@ import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../components/panels/paused-handlers.tsx';
 import { countText, durationText, holdText, numberText } from '../components/text/format.ts';
-import { Count, Empty, Span } from '../components/text/text.tsx';
+import { Count, Empty, Span, TerminalText } from '../components/text/text.tsx';
 import { address, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
 import { findLimit, mayOpen } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
 import { useClusterQuery, useQuery } from '../data/use-query.ts';
+import { useReplaced } from '../data/use-replaced.ts';
 
 const PERIODS = [
   ['1h', 'Last hour'],
@@ -79,6 +80,7 @@ export function FailuresPage() {
             key={toKey(cause)}
             cause={cause}
             retryable={countRetryable(cause)}
+            range={since}
             since={data.since}
             until={data.at}
             paused={handlers.find(({ handler }) => handler === cause.handler)?.paused}
@@ -119,6 +121,8 @@ function formatTitle(tasks: number, causes: number): string {
 interface CauseProps {
   readonly cause: Cause;
   readonly retryable: number;
+  /** The time range as the URL has it, such as `24h`. */
+  readonly range: string;
   /** The displayed time range, in milliseconds since the epoch. */
   readonly since: number;
   readonly until: number;
@@ -127,38 +131,81 @@ interface CauseProps {
   readonly onPause: (handler: string) => void;
 }
 
-function CauseLine({ cause, retryable, since, until, paused, onPause }: CauseProps) {
-  const { error, handler, command, tasks, again, archived = 0, firstAt, lastAt, latest, common, timeline } = cause;
+function CauseLine({ cause, retryable, range, since, until, paused, onPause }: CauseProps) {
+  const { error, handler, command, tasks, again, archived = 0, latest, timeline } = cause;
   const stepMs = (until - since) / timeline.length;
   const work = handler === undefined ? `$ ${command}` : handler;
-  const filter: Filter = {
-    state: FINAL_FAILURES,
+  const group: Filter = {
     ...(handler !== undefined && { handler }),
     ...(command !== undefined && { command }),
     cause: error.cause,
   };
-  const all = { ...filter, state: again > 0 ? [...FINAL_FAILURES, 'waiting', 'running'] : FINAL_FAILURES };
-  const shared = [
-    common.host && `host ${common.host}`,
-    common.release && `release ${common.release}`,
-    common.queue && `queue ${common.queue}`,
-  ].filter(Boolean);
+  const failed = { state: FINAL_FAILURES, ...group, finishedSince: range };
+  const retrying = { state: ['waiting', 'running'], ...group };
+  const replaced = useReplaced(failed, retryable);
+  const offered = replaced === undefined ? 0 : retryable - replaced;
   return (
     <li>
       <p class="amount">
         <strong>
           <Count of={tasks + again} />
         </strong>
-        {again > 0 && <span>{tasks === 0 ? 'retrying' : `${numberText(again)} retrying`}</span>}
+        {again > 0 && (
+          <span>{tasks === 0 ? 'retrying' : <a href={tasksHref(retrying)}>{numberText(again)} retrying</a>}</span>
+        )}
+        {Boolean(replaced) && <span>{replaced} already retried</span>}
         {archived > 0 && <span>{numberText(archived)} archived</span>}
       </p>
       <div class="summary">
         <p>
-          <a class="row-link" href={tasksHref(all)}>
+          <a class="row-link" href={tasksHref(tasks > 0 ? failed : retrying)}>
             {work}
           </a>{' '}
-          <span class="message">{error.message}</span>
+          <span class="message">
+<TerminalText text={error.message} />
+</span>
         </p>
+        <CauseFacts cause={cause} />
+        {paused && <p class="detail">{holdText('Paused', paused)}</p>}
+      </div>
+      <Chart
+        values={timeline}
+        tone="bad"
+        name="Failed"
+        from={since}
+        stepMs={stepMs}
+        text={`${countText(tasks, 'failure')}, peaking at ${numberText(Math.max(...timeline))} in ${durationText(stepMs)}`}
+      />
+      <div class="row-actions">
+        <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
+          View latest
+        </a>
+        {offered > 0 && (
+          <GuardedButton
+            queues="any"
+            look="primary"
+            data-key="r"
+            label={`Retry ${numberText(offered)}: ${work}, ${error.message}`}
+            onClick={() => pendingChange.set({ do: 'retry', filter: failed })}
+          >
+            Retry <Count of={offered} />…
+          </GuardedButton>
+        )}
+        {handler !== undefined && (
+          <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} onConfirm={() => onPause(handler)} />
+        )}
+      </div>
+    </li>
+  );
+}
+
+function CauseFacts({ cause: { error, handler, firstAt, lastAt, common } }: { readonly cause: Cause }) {
+  const shared = [
+    common.host && `host ${common.host}`,
+    common.release && `release ${common.release}`,
+    common.queue && `queue ${common.queue}`,
+  ].filter(Boolean);
+  return (
         <p class="detail">
           {error.code}
           {handler !== undefined && mayOpen('/handlers') && (
@@ -180,35 +227,5 @@ function CauseLine({ cause, retryable, since, until, paused, onPause }: CausePro
           )}
           {common.tag && <strong class="common"> · all tagged {common.tag}, unlike most successful tasks</strong>}
         </p>
-        {paused && <p class="detail">{holdText('Paused', paused)}</p>}
-      </div>
-      <Chart
-        values={timeline}
-        tone="bad"
-        name="Failed"
-        from={since}
-        stepMs={stepMs}
-        text={`${countText(tasks, 'failure')}, peaking at ${numberText(Math.max(...timeline))} in ${durationText(stepMs)}`}
-      />
-      <div class="row-actions">
-        <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
-          View latest
-        </a>
-        {retryable > 0 && (
-          <GuardedButton
-            queues="any"
-            look="primary"
-            data-key="r"
-            label={`Retry ${numberText(retryable)}: ${work}, ${error.message}`}
-            onClick={() => pendingChange.set({ do: 'retry', filter })}
-          >
-            Retry <Count of={retryable} />…
-          </GuardedButton>
-        )}
-        {handler !== undefined && (
-          <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} onConfirm={() => onPause(handler)} />
-        )}
-      </div>
-    </li>
   );
 }

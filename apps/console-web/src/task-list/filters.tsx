@@ -1,12 +1,13 @@
-import { normalizeFilterValue } from '../components/time/typed-time.ts';
-import { FILTER_NAMES, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
+import { useState } from 'preact/hooks';
+import { toTypedFilter } from '../components/time/typed-time.ts';
+import { type Filter, navigate, tasksHref } from '../data/address.ts';
+import { FILTER_NAMES } from '../data/search-syntax.ts';
 import { may } from '../data/session.ts';
 import { currentTab } from './status-tabs.tsx';
 
-const TAG = 'tag';
-
 /** The filter's conditions as removable chips, and a form that adds one. */
 export function Filters({ filter }: { readonly filter: Filter }) {
+  const [problem, setProblem] = useState('');
   const all = Object.entries(filter).flatMap(([name, values]) =>
     [values].flat().map((value) => [name, value] as const),
   );
@@ -22,11 +23,14 @@ export function Filters({ filter }: { readonly filter: Filter }) {
   const add = (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const query = toQuery(filter);
-    const value = String(form.get('value')).trim();
-    query.append(...toQueryParameter(String(form.get('name')), value));
-    if (query.has('parent')) query.delete('rootsOnly');
-    if (value !== '') navigate(`/tasks?${query}`);
+    const [name, value] = [String(form.get('name')), String(form.get('value')).trim()];
+    const kept = all.filter((one) => one[0] !== 'rootsOnly' || name !== 'parent');
+    try {
+      if (value !== '') navigate(tasksHref(toTypedFilter([...kept, [name, value]])));
+      setProblem('');
+    } catch (error) {
+      setProblem((error as Error).message);
+    }
   };
   return (
     <div class="filters">
@@ -55,7 +59,7 @@ export function Filters({ filter }: { readonly filter: Filter }) {
         <summary>+ Add filter</summary>
         <form onSubmit={add}>
           <select name="name" aria-label="Filter field">
-            {[...FILTER_NAMES, TAG]
+            {[...FILTER_NAMES, 'tag']
               .filter((name) => name !== 'text' || may('payloads', 'any'))
               .map((name) => (
                 <option key={name}>{name}</option>
@@ -70,16 +74,9 @@ export function Filters({ filter }: { readonly filter: Filter }) {
           <button type="submit" class="secondary">
             Add
           </button>
+          <span role="status">{problem}</span>
         </form>
       </details>
     </div>
   );
-}
-
-/** Converts form input to a query parameter. A tag is typed as `customer=42`. */
-function toQueryParameter(name: string, value: string): [string, string] {
-  const at = value.indexOf('=');
-  return name === TAG && at > 0
-    ? [`tag.${value.slice(0, at)}`, value.slice(at + 1)]
-    : [name, normalizeFilterValue(name, value)];
 }

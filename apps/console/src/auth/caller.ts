@@ -1,4 +1,4 @@
-import type { IndexFilter } from '@reeve/task-index';
+import { type IndexFilter, isOutputCause } from '@reeve/task-index';
 import { NOTICE_QUEUE } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
@@ -115,14 +115,19 @@ export function rejectReservedQueue(queue: string): void {
 }
 
 /**
- * Restricts a filter to the caller's queues, and a text search to those whose payloads the caller may see.
+ * Restricts a filter to the caller's queues, and a condition on payloads or output to those in which the caller may see them.
  *
- * @throws ApiError `not_allowed` for a text search without the "payloads" right, which would reveal payloads
+ * @throws ApiError `not_allowed` for `text` or the cause of an output without the "payloads" right
  */
-export function restrictFilter<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Caller, filter: T): T {
-  const { queues } = filter.text === undefined ? caller : narrowTo(caller, 'payloads');
-  if (queues === undefined) return filter;
-  return { ...filter, queue: filter.queue?.filter((queue) => queues.includes(queue)) ?? queues };
+export function restrictFilter<T extends IndexFilter>(caller: Caller, filter: T): T {
+  const { text, cause, search, queue } = filter;
+  const { queues } = text !== undefined || cause?.some(isOutputCause) ? narrowTo(caller, 'payloads') : caller;
+  const { payloads = [] } = caller.rights;
+  return {
+    ...filter,
+    ...(queues && { queue: queue?.filter((one) => queues.includes(one)) ?? queues }),
+    ...(search !== undefined && payloads !== 'all' && { payloadQueues: payloads }),
+  };
 }
 
 /** Returns the name to record for a change. The user of a link without an owner may give any name; other callers are always named too. */

@@ -1,4 +1,4 @@
-import type { HistoryCalls } from '@reeve/task-index';
+import { type HistoryCalls, isValidSearch, SEARCH_RULE } from '@reeve/task-index';
 import { isTaskId, OUTCOMES, type TaskId } from '@reeve/tasks';
 import { AUDIT_CATEGORIES, AUDIT_LIMIT_MAX, AUDIT_OUTCOMES } from '@reeve/tasks/audit';
 import * as z from 'zod';
@@ -30,6 +30,8 @@ const filter = z
     host: values,
     release: values,
     text: values,
+    search: z.string().refine(isValidSearch, `expected ${SEARCH_RULE}`),
+    payloadQueues: z.array(z.string()),
     tag: z
       .record(z.string(), values)
       .refine((tags) => Object.keys(tags).length <= TAGS_MAX, `at most ${TAGS_MAX} tags`),
@@ -45,6 +47,7 @@ const auditQuery = z.strictObject({
   since: time.optional(),
   until: time.optional(),
   by: z.string().max(1_024).optional(),
+  address: z.string().max(1_024).optional(),
   object: z.string().max(1_024).optional(),
   action: values.optional(),
   outcome: z.array(z.enum(AUDIT_OUTCOMES)).max(VALUES_MAX).optional(),

@@ -1,3 +1,4 @@
+import { isTaskId } from '@reeve/tasks';
 import {
   AUDIT_SPAN_MS_MAX,
   type AuditCategory,
@@ -15,13 +16,14 @@ import {
   toMatcher,
   toSearchKey,
 } from '@reeve/tasks/audit';
-import { type Sql, toList, toStorable } from './driver.ts';
+import { type Sql, toContainsPattern, toList, toStorable } from './driver.ts';
 
 const DELETED_PER_STEP = 1_000;
 /** A query reads at most this many rows of one index, and then returns where it has stopped. */
 const SCANNED_MAX = 5_000;
 const ROWS_PER_READ = 1_000;
 const KEY_MAX = 200;
+const KEYS_MAX = 20;
 /** The `object_key` of the entries that list tasks. A row for each task would be ten times as large. */
 const MANY_TASKS = '(tasks)';
 /** The numbers, the id and the entries of four indexes. */
@@ -109,15 +111,28 @@ export async function readAuditEnds(sql: Sql, namespace: string): Promise<AuditE
 /** Reads the index that selects the fewest entries, and tests the other conditions on those. */
 export async function listAudit(sql: Sql, namespace: string, query: AuditQuery): Promise<AuditListing> {
   const { object, by } = query;
-  const categories = selectCategories(query);
-  const byName = object ? ['object_key', ...new Set(listObjectKeys(object))] : by && ['actor_key', toSearchKey(by)];
-  const [column = '', ...values] = byName || ['category', ...categories];
+  const [column, part] = object ? ['object_key', listObjectKeys(object)[1]] : ['actor_key', toSearchKey(by ?? '')];
+  const keys = part === '' ? undefined : await findKeys(sql, { namespace, column, value: toKey(part) });
+  const ranges: Range[] =
+    keys?.map((value) => ({ namespace, column, value })) ??
+    selectCategories(query).map((value) => ({ namespace, column: 'category', value }));
+  const idEnd = toAuditedTask(object);
+  if (keys !== undefined && idEnd !== undefined)
+    ranges.push({ namespace, column, value: MANY_TASKS, containing: idEnd });
   const listings: AuditListing[] = [];
-  for (const value of values) listings.push(await scan(sql, { namespace, column, value: toKey(value) }, query));
-  const taskId = toAuditedTask(object);
-  if (taskId !== undefined)
-    listings.push(await scan(sql, { namespace, column, value: MANY_TASKS, containing: taskId }, query));
+  for (const range of ranges) listings.push(await scan(sql, range, query));
   return mergeListings(listings, query.limit);
+}
+
+/** Returns the values of an index that contain a text, or undefined if there are too many to read one by one. */
+async function findKeys(sql: Sql, { namespace, column, value }: Range): Promise<readonly string[] | undefined> {
+  if (isTaskId(value)) return [value];
+  const rows = await sql.query<{ name: string }>(
+    `SELECT DISTINCT ${column} AS name FROM reeve_audit WHERE namespace = ? AND ${column} IS NOT NULL
+      AND ${column} LIKE ? ESCAPE '!' LIMIT ${KEYS_MAX + 1}`,
+    [namespace, toContainsPattern(value)],
+  );
+  return rows.length > KEYS_MAX ? undefined : rows.map(({ name }) => name);
 }
 
 interface Range extends Record<'namespace' | 'column' | 'value', string> {

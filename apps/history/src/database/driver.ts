@@ -46,3 +46,8 @@ export function toTimeCondition(starts: readonly number[]): Clause {
 export function toStorable(text: string): string {
   return text.toWellFormed().replaceAll('\0', '\uFFFD');
 }
+
+/** Returns the pattern for `LIKE ? ESCAPE '!'` that matches the values which contain a text. */
+export function toContainsPattern(text: string): string {
+  return `%${toStorable(text).replace(/[!%_]/g, '!$&')}%`;
+}

@@ -3,12 +3,15 @@ import {
   type ArchivedRun,
   type HistoryCalls,
   type HistoryFilter,
+  isOutputCause,
   matchesMasked,
   parseMaskedCause,
+  readsValues,
   searchable,
+  toSearchWords,
 } from '@reeve/task-index';
 import { OUTCOMES, SensitiveHandlers, type TaskId } from '@reeve/tasks';
-import { type Clause, type Sql, toList, toStorable } from './driver.ts';
+import { type Clause, type Sql, toContainsPattern, toList } from './driver.ts';
 import { findCandidates, type IndexSearch } from './find-candidates.ts';
 import { findIdRange } from './id-ranges.ts';
 import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun, toIndexed } from './rows.ts';
@@ -27,7 +30,6 @@ const COLUMNS = {
   schedule: 'schedule',
   parent: 'parent',
   retryOf: 'retry_of',
-  cause: 'cause',
   errorCode: 'error_code',
   worker: 'worker_id',
   host: 'host',
@@ -36,17 +38,7 @@ const COLUMNS = {
 
 type ListField = keyof typeof COLUMNS;
 
-const INDEXED_FIELDS = [
-  'state',
-  'queue',
-  'handler',
-  'command',
-  'schedule',
-  'parent',
-  'retryOf',
-  'cause',
-  'errorCode',
-] as const;
+const INDEXED_FIELDS = ['state', 'queue', 'handler', 'command', 'schedule', 'parent', 'retryOf', 'errorCode'] as const;
 
 const TIMES = {
   since: 'submitted_at >= ?',
@@ -64,8 +56,8 @@ export async function listRuns(
   namespace: string,
   { filter: given = {}, limit, before, sensitive }: HistoryCalls['list']['request'],
 ): Promise<HistoryCalls['list']['response']> {
-  const filter = withoutMaskedCauses(given);
-  const isTested = filter !== given || (sensitive !== undefined && (given.text ?? given.cause) !== undefined);
+  const filter = narrowByCause(given);
+  const isTested = readsValues(given);
   const handlers = sensitive && new SensitiveHandlers(sensitive);
   const range = await findIdRange(sql, namespace, filter);
   if (range === undefined) return { runs: [] };
@@ -103,12 +95,16 @@ interface Match {
   readonly bytes: number;
 }
 
-/** Replaces masked causes, which no column holds, with the error codes that they stand for. */
-function withoutMaskedCauses(filter: HistoryFilter): HistoryFilter {
-  const { cause = [], ...rest } = filter;
-  const codes = cause.flatMap((id) => parseMaskedCause(id) ?? []);
-  if (codes.length === 0) return filter;
-  return codes.length === cause.length ? { errorCode: codes, ...rest } : rest;
+/**
+ * Adds the indexed conditions that causes imply. The `cause` column cannot select them: it has neither masked causes nor
+ * output, and older rows were grouped by other rules.
+ */
+function narrowByCause(filter: HistoryFilter): HistoryFilter {
+  const { cause, state = OUTCOMES } = filter;
+  if (cause === undefined) return filter;
+  const errorCode = cause.flatMap((id) => (isOutputCause(id) ? 'command_failed' : (parseMaskedCause(id) ?? [])));
+  const failed = state.filter((outcome) => outcome !== 'succeeded');
+  return { ...(errorCode.length === cause.length && { errorCode }), ...filter, state: failed };
 }
 
 async function* keepPassing(
@@ -189,6 +185,11 @@ function toConditions(filter: HistoryFilter): readonly Clause[] {
   if (filter.rootsOnly) clauses.push({ text: "coalesce(parent, '') = ''", values: [] });
   if (filter.repeat !== undefined) clauses.push({ text: 'repeat_mode = ?', values: [filter.repeat] });
   if (filter.text !== undefined) clauses.push(containsAny('search_text', filter.text.map(searchable)));
+  // Only a preselection for `matchesMasked`. SQL folds the case of ASCII alone, and JSON leaves these characters as they are.
+  for (const word of toSearchWords(filter.search ?? '')) {
+    const [part] = word.match(/[a-z0-9]+(?!\p{M})/gu)?.toSorted((a, b) => b.length - a.length) ?? [];
+    if (part !== undefined) clauses.push(containsAny('(task_id || search_text || lower(spec))', [part]));
+  }
   // No column holds the key, and PostgreSQL cannot parse JSON with a NUL in it. A payload can contain the same text, so
   // `listRuns` also compares the parsed spec.
   const members = filter.fairnessKey?.map((key) => `"fairnessKey":${JSON.stringify(key)}`);
@@ -197,6 +198,6 @@ function toConditions(filter: HistoryFilter): readonly Clause[] {
 }
 
 function containsAny(column: string, texts: readonly string[]): Clause {
-  const values = texts.map((text) => `%${toStorable(text).replace(/[!%_]/g, '!$&')}%`);
+  const values = texts.map(toContainsPattern);
   return { text: `(${['1 = 0', ...values.map(() => `${column} LIKE ? ESCAPE '!'`)].join(' OR ')})`, values };
 }

@@ -6,30 +6,64 @@ export interface Cause {
   /** A stable hash: equal causes have the same id in every process. */
   readonly id: string;
   readonly code: string;
-  /** The first line of the error. If it varies between tasks, numbers, ids and paths are masked. */
+  /** The first line of the error. If it varies between tasks, numbers, ids and addresses are masked. */
   readonly message: string;
 }
 
+/** The cause of an error. The message of a failed command has only its exit code, so its output divides the cause further. */
+export interface ErrorCause extends Cause {
+  /** Quotes the output, and its id would confirm a guess of that. So both require the "payloads" right. */
+  readonly byOutput?: Cause;
+}
+
+export type CauseSource = Pick<TaskError, 'code' | 'message' | 'stdout' | 'stderr'>;
+
 /** Messages are compared by this many leading characters. */
 const MESSAGE_MAX = 160;
-const UUIDS = /\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/gi;
-/** A path with at least two segments. File names rarely repeat. */
-const PATHS = /(?:[A-Za-z]:)?(?:[/\\][\w.@+~%-]+){2,}/g;
-const LONG_HEX = /\b(?=[0-9a-f]*\d)[0-9a-f]{8,}\b/gi;
-/** Numbers are masked, except codes, statuses and signals, which identify the failure. */
-const NUMBERS = /(?<!\b(?:code|status|signal|error) )(?<![\d.])\d+(?:\.\d+)*/gi;
-const SPACE = /\s+/g;
+const OUTPUT_MARK = '.';
+
+/** The numbers that identify a failure: a labelled code, or a status of HTTP or SMTP where a message reports one. */
+const CODES = [
+  /\b\w*(?:code|status|signal|error|errno|http(?:\/[\d.]+)?)["' :=(]{1,4}-?[a-z]{0,3}\d{1,5}(?![\w@-]|\.\w)/,
+  /(?:^|(?:returned|respon(?:ded|se)|answered|received|got|failed|with|:) |\()[45]\d\d(?![\w@-]|\.\w| ?(?:ms|s)\b)/,
+];
+/** A word ends before its final punctuation. */
+const WORD = /[^\s"'`()[\]{}<>,;=]*[^\s"'`()[\]{}<>,;=.:!?]/;
+const PARTS = new RegExp(`(${CODES.map(({ source }) => source).join('|')})|${WORD.source}`, 'gi');
+/** An email address, a URL, or a path with at least two segments. */
+const ADDRESS = /.@.|[/\\].*[/\\]/;
+/** A word with a digit, or a prefixed id such as cus_NffrFeUfNV. */
+const ID = /\d|^[a-z]+_(?=.*[A-Z])[A-Za-z]{8,}$/;
 
 /** Normalizes an error by masking the parts that vary between tasks. */
-export function toCause({ code, message }: Pick<TaskError, 'code' | 'message'>): Cause {
-  const common = firstLine(message)
-    .replace(UUIDS, '…')
-    .replace(PATHS, '…')
-    .replace(LONG_HEX, '…')
-    .replace(NUMBERS, '#')
-    .replace(SPACE, ' ')
-    .slice(0, MESSAGE_MAX);
-  return { id: hashText(`${code} ${common}`), code, message: common };
+export function toCause(error: CauseSource): ErrorCause {
+  const { code } = error;
+  const message = maskVarying(firstLine(error.message));
+  const cause = { id: hashText(`${code} ${message}`), code, message };
+  if (code !== 'command_failed') return cause;
+  const output = maskVarying(findErrorLine(error));
+  return { ...cause, byOutput: { id: cause.id + OUTPUT_MARK + hashText(output), code, message: output } };
+}
+
+function maskVarying(line: string): string {
+  const mask = (part: string, code: string | undefined) =>
+    code ?? (ADDRESS.test(part) ? '…' : ID.test(part) ? '#' : part);
+  return line.replace(PARTS, mask).slice(0, MESSAGE_MAX);
+}
+
+/** Returns the last line of a command's output that reports an error, or else its last line. */
+export function findErrorLine({ stdout = '', stderr = '' }: CauseSource): string {
+  const lines = (stderr.trim() || stdout.trim()).split(/[\r\n]+/);
+  return firstLine(lines.findLast((line) => /(?:error|exception|fatal|panic)\b/i.test(line)) ?? lines.at(-1) ?? '');
+}
+
+export function isAmongCauses({ id, byOutput }: ErrorCause, ids: readonly string[]): boolean {
+  return ids.some((one) => one === id || one === byOutput?.id);
+}
+
+/** Whether an id is that of a `byOutput`. */
+export function isOutputCause(id: string): boolean {
+  return parseMaskedCause(id) === undefined && id.includes(OUTPUT_MARK);
 }
 
 const MASKED_PREFIX = 'code:';
@@ -48,8 +82,9 @@ const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
 /** Returns the cause with this error's unmasked message. */
-export function asWorded(cause: Cause, { message }: Pick<TaskError, 'message'>): Cause {
-  return { ...cause, message: firstLine(message).replace(SPACE, ' ').slice(0, MESSAGE_MAX) };
+export function asWorded(cause: ErrorCause, error: CauseSource): ErrorCause {
+  const byOutput = cause.byOutput && { ...cause.byOutput, message: findErrorLine(error).slice(0, MESSAGE_MAX) };
+  return { ...cause, message: firstLine(error.message).slice(0, MESSAGE_MAX), ...(byOutput && { byOutput }) };
 }
 
 function firstLine(message: string): string {
@@ -58,7 +93,7 @@ function firstLine(message: string): string {
     .slice(0, 4 * MESSAGE_MAX)
     .trim()
     .split('\n');
-  return line;
+  return line.replace(/\s+/g, ' ');
 }
 
 /** A 64-bit hash from two rounds of FNV-1a: deterministic, and enough for a few thousand messages. */

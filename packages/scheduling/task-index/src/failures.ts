@@ -1,6 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import type { Cause } from './cause.ts';
-import { DenseNumbers } from './dense-numbers.ts';
+import type { Cause, ErrorCause } from './cause.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { type Place, PlaceCounts } from './place-counts.ts';
@@ -35,6 +34,7 @@ const TIMELINE_INTERVALS = 24;
 interface Tally {
   /** The number assigned to the handler or program. */
   readonly work: number;
+  readonly cause: Cause;
   readonly cells: number[];
   tasks: number;
   again: number;
@@ -50,6 +50,8 @@ export interface FailuresAsked {
   readonly since: number;
   readonly now: number;
   readonly filter?: IndexFilter;
+  /** Divides failed commands by their output, and quotes it. */
+  readonly byOutput?: boolean;
 }
 
 /** Groups the failures since a given time by cause, most frequent first. */
@@ -72,19 +74,21 @@ export function failuresSince(rows: IndexRows, query: FailuresAsked): readonly F
 /** Returns the largest groups, and the number of matching tasks per cell. */
 function tallyFailures(
   rows: IndexRows,
-  { since, now, filter = {} }: FailuresAsked,
+  { since, now, filter = {}, byOutput = false }: FailuresAsked,
   works: Uint16Array,
 ): { readonly tallies: readonly Tally[]; readonly counted: Uint32Array } {
   const { cells } = rows;
   const { cell, at } = rows.columns;
   const { state } = cells;
   const tallies: Tally[] = [];
-  const numbers = new DenseNumbers(rows.causes.size * works.length);
+  const numbers = new Map<string, number>();
   const [counted, ofCell] = [new Uint32Array(cells.size), new Uint32Array(cells.size)];
   const begin = (number: number) => {
     const work = works[cells.kind[number] as number] as number;
-    const group = numbers.numberOf((cells.cause[number] as number) * works.length + work);
-    if (group === tallies.length) tallies.push(emptyTally(work));
+    const { byOutput: output, ...general } = rows.causes.at(cells.cause[number] as number) as ErrorCause;
+    const cause = byOutput && output ? joinCauses(general, output) : general;
+    const group = numbers.getOrInsert(`${cause.id} ${work}`, numbers.size);
+    if (group === tallies.length) tallies.push(emptyTally(work, cause));
     tallies[group]?.cells.push(number);
     ofCell[number] = group;
   };
@@ -109,6 +113,10 @@ function tallyFailures(
   return { tallies: tallies.sort((a, b) => b.tasks + b.again - a.tasks - a.again).slice(0, GROUPS_MAX), counted };
 }
 
+function joinCauses({ message }: Cause, output: Cause): Cause {
+  return { ...output, message: output.message === '' ? message : `${message}: ${output.message}` };
+}
+
 function addRetrying(tally: Tally, row: number): void {
   tally.again += 1;
   if (tally.tasks === 0) tally.latest = row;
@@ -124,17 +132,17 @@ function addFinished(tally: Tally, { row, endedAt, part }: { row: number; endedA
   tally.latest = row;
 }
 
-function emptyTally(work: number): Tally {
+function emptyTally(work: number, cause: Cause): Tally {
   const [timeline, sample] = [new Array<number>(TIMELINE_INTERVALS).fill(0), new RowSample()];
   const firstAt = Number.POSITIVE_INFINITY;
-  return { work, cells: [], tasks: 0, again: 0, firstAt, lastAt: 0, latest: 0, sample, timeline };
+  return { work, cause, cells: [], tasks: 0, again: 0, firstAt, lastAt: 0, latest: 0, sample, timeline };
 }
 
 function toGroup(rows: IndexRows, tally: Tally, common: FailureGroup['common']): FailureGroup {
-  const { cause, kind } = rows.valuesAt(tally.latest);
+  const { kind } = rows.valuesAt(tally.latest);
   const { handler, command } = kind ?? {};
   return {
-    cause: cause as Cause,
+    cause: tally.cause,
     work: { ...(handler !== undefined && { handler }), ...(command !== undefined && { command }) },
     tasks: tally.tasks,
     again: tally.again,

@@ -84,7 +84,7 @@ export interface HistoryCalls {
       readonly filter?: HistoryFilter;
       readonly limit: number;
       readonly before?: TaskId | undefined;
-      /** If present, `text` and `cause` do not match what these paths, or those of a spec, mask. */
+      /** If present, `text`, `search` and `cause` do not match what these paths, or those of a spec, mask. */
       readonly sensitive?: Declarations | undefined;
     };
     readonly response: { readonly runs: readonly ArchivedRun[]; readonly next?: TaskId };

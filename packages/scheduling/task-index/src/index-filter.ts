@@ -37,6 +37,10 @@ export interface IndexFilter {
   readonly tag?: Readonly<Record<string, readonly string[]>> | undefined;
   /** Case-insensitive search in the first `PAYLOAD_TEXT_MAX` characters of the payload or command. */
   readonly text?: readonly string[] | undefined;
+  /** Words that must each occur in the task's id, names, tags, keys, awaited signals or payload. See `word-search.ts`. */
+  readonly search?: string | undefined;
+  /** Limits the payloads that `search` reads to those of these queues. */
+  readonly payloadQueues?: readonly string[] | undefined;
   readonly repeat?: 'repeatable' | 'once' | undefined;
   /** Submitted at or after this time, in milliseconds since the epoch. See `IndexedTask.submittedAt`. */
   readonly since?: number | undefined;
@@ -49,7 +53,7 @@ export interface IndexFilter {
 }
 
 /** The fields that a user can set. A bulk change derives the others. */
-export type FilterField = Exclude<keyof IndexFilter, 'repeat' | 'exceptQueue' | 'isPinned'>;
+export type FilterField = Exclude<keyof IndexFilter, 'repeat' | 'exceptQueue' | 'isPinned' | 'payloadQueues'>;
 
 /** The fields that hold a time. */
 export const TIME_FIELDS = ['since', 'until', 'finishedSince', 'finishedUntil'] as const;

@@ -1,12 +1,5 @@
-import {
-  BUCKETS,
-  type SensitiveHandlers,
-  type TaskError,
-  type TaskId,
-  type TaskMasks,
-  type TaskSpec,
-} from '@reeve/tasks';
-import { asWorded, type Cause, toCause, toMaskedCause } from './cause.ts';
+import { BUCKETS, type SensitiveHandlers, type TaskId, type TaskMasks, type TaskSpec } from '@reeve/tasks';
+import { asWorded, type Cause, type CauseSource, type ErrorCause, toCause, toMaskedCause } from './cause.ts';
 import { readTimestamp, readWords, WORDS, writeWords } from './id-words.ts';
 import { Interned } from './interned.ts';
 import { maskedSearchText } from './payload-text.ts';
@@ -45,7 +38,7 @@ export interface CellValues {
   readonly state: IndexedState;
   readonly kind: TaskKind | undefined;
   readonly worker: WorkerPlace | undefined;
-  readonly cause: Cause | undefined;
+  readonly cause: ErrorCause | undefined;
 }
 
 /** The index's column store, with the lookup tables that decode its numbers. */
@@ -60,7 +53,7 @@ export class IndexRows {
   });
   /** Each worker's release by id. Needed for the stored results that name no release. */
   readonly releases = new Map<string, string>();
-  readonly causes = new Interned<Cause>(({ id }) => id, OTHER_CAUSE);
+  readonly causes = new Interned<ErrorCause>(({ id, byOutput }) => byOutput?.id ?? id, OTHER_CAUSE);
   /** The concurrency keys of unfinished tasks. A task's whole key list is one value. */
   readonly keys = new Interned<readonly string[]>((keys) => keys.join('\n'), OTHER_KEYS);
   /** The fairness keys of unfinished tasks. */
@@ -168,13 +161,14 @@ export class IndexRows {
   }
 
   /** Interns an error's cause. The cause keeps the exact message until two of its errors differ. */
-  causeOf(error: Pick<TaskError, 'code' | 'message'>, { isMasked = false } = {}): number {
+  causeOf(error: CauseSource, { isMasked = false } = {}): number {
     if (isMasked) return this.causes.numberOf(toMaskedCause(error));
     const common = toCause(error);
     const exact = asWorded(common, error);
     const number = this.causes.numberOf(exact);
     const known = this.causes.at(number);
-    if (known?.id === common.id && known.message !== exact.message) this.causes.replace(number, common);
+    const differs = known?.message !== exact.message || known.byOutput?.message !== exact.byOutput?.message;
+    if (known?.id === common.id && differs) this.causes.replace(number, common);
     return number;
   }
 
@@ -279,7 +273,7 @@ export class IndexRows {
       ...(signals && { signals }),
       ...(state === 'running' && at > 0 && { startedAt: at }),
       ...(hasEnded && { finishedAt: at, ...(tookMs >= 0 && { startedAt: at - Math.round(tookMs) }) }),
-      ...(cause && { cause }),
+      ...(cause && { cause: { id: cause.id, code: cause.code, message: cause.message } }),
     };
   }
 

@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import { type Cause, toMaskedCause } from './cause.ts';
+import { type ErrorCause, isAmongCauses, toMaskedCause } from './cause.ts';
 import { compareWords, readTimestamp, WORDS, writeWords } from './id-words.ts';
 import { ANY_SIGNAL, type IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
@@ -7,9 +7,10 @@ import type { Interned } from './interned.ts';
 import { searchable } from './payload-text.ts';
 import { inPhases } from './phases.ts';
 import { RowSelection, type RowTest, withinRange, withValue } from './row-selection.ts';
-import { encodeLink, encodeTag, encodeTenant } from './tag-text.ts';
+import { encodeLink, encodeTag, encodeTenant, labelsContain } from './tag-text.ts';
 import { NO_CELL } from './task-cells.ts';
 import { STATE_NUMBERS, STATES } from './task-row.ts';
+import { endsId, kindContains, toSearchWords } from './word-search.ts';
 
 /**
  * Returns the submission time from which the tags or payloads that a filter searches are retained, or `undefined` if
@@ -17,11 +18,11 @@ import { STATE_NUMBERS, STATES } from './task-row.ts';
  */
 export function searchedSince(
   rows: IndexRows,
-  { tag, parent, retryOf, fairnessKey, text }: IndexFilter,
+  { tag, parent, retryOf, fairnessKey, text, search }: IndexFilter,
 ): number | undefined {
   const { tags, payloads } = rows;
-  const isByTags = (tag ?? parent ?? retryOf ?? fairnessKey) !== undefined;
-  const until = Math.max(isByTags ? tags.missingUntil : 0, text === undefined ? 0 : payloads.missingUntil);
+  const isByTags = (tag ?? parent ?? retryOf ?? fairnessKey ?? search) !== undefined;
+  const until = Math.max(isByTags ? tags.missingUntil : 0, (text ?? search) === undefined ? 0 : payloads.missingUntil);
   if (until === 0) return undefined;
   const [oldest] = rows.oldestFirst();
   // The tasks with missing texts may have been removed since.
@@ -34,8 +35,11 @@ export function selectRows(rows: IndexRows, filter: IndexFilter, before?: TaskId
 }
 
 /** An index that does not mask finds the tasks of a masked cause by their error code. */
-function toCauseTest({ sensitive }: IndexRows, { cause: ids }: IndexFilter): ((cause: Cause) => boolean) | undefined {
-  return ids && ((cause) => ids.includes(cause.id) || (!sensitive && ids.includes(toMaskedCause(cause).id)));
+function toCauseTest(
+  { sensitive }: IndexRows,
+  { cause: ids }: IndexFilter,
+): ((cause: ErrorCause) => boolean) | undefined {
+  return ids && ((cause) => isAmongCauses(cause, ids) || (!sensitive && ids.includes(toMaskedCause(cause).id)));
 }
 
 /** Returns a mask with 1 for each cell whose state, kind, worker and cause match. */
@@ -104,9 +108,31 @@ function compileFilter(rows: IndexRows, filter: IndexFilter): readonly RowTest[]
   if (filter.fairnessKey !== undefined) tests.push(rows.tags.having(filter.fairnessKey.map(encodeTenant)));
   if (filter.awaitingSignal !== undefined) tests.push(awaitingAny(rows, filter.awaitingSignal));
   if (filter.text !== undefined) tests.push(rows.payloads.having(filter.text.map(searchable)));
+  for (const word of toSearchWords(filter.search ?? '')) tests.push(containing(rows, word, filter.payloadQueues));
   const ends = finishRange(filter);
   if (ends !== undefined) tests.push(withinRange(columns.at, ends));
   return tests;
+}
+
+function containing(rows: IndexRows, word: string, payloadQueues: IndexFilter['payloadQueues']): RowTest {
+  const { cell, ids, signals } = rows.columns;
+  const named = rows.cells.fitting({ kind: rows.kinds.fitting((kind) => kindContains(kind, word)) });
+  const readable = cellMask(rows, { queue: payloadQueues });
+  const awaited = rows.signals.fitting((names) => names.some((name) => searchable(name).includes(word)));
+  const [labels, payloads] = [rows.tags.markPassing(word, labelsContain), rows.payloads.markHaving([word])];
+  const idEnd = Number.parseInt(word.slice(-8), 16);
+  return (block) => {
+    let passed = 0;
+    for (let at = 0; at < block.length; at += 1) {
+      const row = block[at] as number;
+      const number = cell[row] as number;
+      block[passed] = row;
+      const isInText = labels[row] || (payloads[row] && readable[number]);
+      const isId = ids[row * WORDS + WORDS - 1] === idEnd && endsId(rows.idOf(row), word);
+      if (named[number] || isInText || awaited[signals[row] as number] || isId) passed += 1;
+    }
+    return block.subarray(0, passed);
+  };
 }
 
 function submittedWithin({ columns: { ids, childAt } }: IndexRows, filter: IndexFilter): RowTest {

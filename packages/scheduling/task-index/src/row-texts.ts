@@ -1,9 +1,10 @@
 import { markedIn, type RowTest } from './row-selection.ts';
 import { CHUNK_BYTES, TextChunk } from './text-chunk.ts';
-import { TextMatches } from './text-matches.ts';
+import { type ChunkSearch, TextMatches } from './text-matches.ts';
+import { SEARCH_WORDS_MAX } from './word-search.ts';
 
 /** Size of the search cache. Pages repeat the same search. */
-const SEARCHES_KEPT = 8;
+const SEARCHES_KEPT = SEARCH_WORDS_MAX + 4;
 const ROWS_MIN = 1_024;
 
 /** Stores one searchable text per row. When full, it keeps the texts of the newest tasks. */
@@ -54,7 +55,21 @@ export class RowTexts {
 
   /** Passes the rows whose text contains one of these strings. */
   having(parts: readonly string[]): RowTest {
-    return markedIn(this.#search(parts));
+    return markedIn(this.markHaving(parts));
+  }
+
+  /** Returns a mask with 1 for each such row. */
+  markHaving(parts: readonly string[]): Uint8Array {
+    return this.#search(JSON.stringify(parts), (chunk, from, marks) => {
+      for (const part of parts) chunk.search(Buffer.from(part), from, marks);
+    });
+  }
+
+  /** Like `markHaving`, with a slower test of the caller's. All callers must pass the same test. */
+  markPassing(word: string, passes: (text: string, word: string) => boolean): Uint8Array {
+    return this.#search(JSON.stringify(word), (chunk, from, marks) => {
+      for (const { row, place } of chunk.rows(from)) if (passes(chunk.textAt(place), word)) marks[row] = 1;
+    });
   }
 
   /** Renumbers the rows. @param kept the old row numbers in their new order, including every row with a text */
@@ -68,9 +83,8 @@ export class RowTexts {
     for (const number of this.#chunks.keys()) this.#pack(number, (row) => numbers[row] as number);
   }
 
-  #search(parts: readonly string[]): Uint8Array {
-    const key = JSON.stringify(parts);
-    const search = this.#searches.get(key) ?? new TextMatches(parts);
+  #search(key: string, searchChunk: ChunkSearch): Uint8Array {
+    const search = this.#searches.get(key) ?? new TextMatches(searchChunk);
     // Reinsert to keep the map in LRU order.
     this.#searches.delete(key);
     this.#searches.set(key, search);

@@ -1,4 +1,5 @@
 import { isTag, TAGS_MAX, type Tags, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { searchable } from './payload-text.ts';
 
 /** Delimits the parts, and never occurs within one. */
 const DELIMITER = '\n';
@@ -37,6 +38,15 @@ export function encodeLink(link: TaskLink, taskId: string): string {
 /** Returns the substring that matches this fairness key. JSON escapes any delimiter in it. */
 export function encodeTenant(fairnessKey: string): string {
   return `${DELIMITER}${TENANT}${JSON.stringify(fairnessKey)}${DELIMITER}`;
+}
+
+/** The links, and the prefixes of the other parts. */
+const MARKUP = /\n(?:[\^~].*|[@#])/g;
+
+/** Whether a lower-case word occurs in the tags, the fairness key or the child key. */
+export function labelsContain(text: string, word: string): boolean {
+  const lower = searchable(text);
+  return lower.includes(word) && lower.replace(MARKUP, DELIMITER).includes(word);
 }
 
 export function decodeTags(text: string): Tags {

@@ -138,7 +138,7 @@ function buildNumberings(rows: IndexRows, by: readonly GroupKey[]): readonly Num
   const ofWorker = by.filter((key) => key === 'worker' || key === 'host');
   return [
     ...(by.includes('state') ? [{ column: state, ...identityTable(STATES.length) }] : []),
-    ...(by.includes('cause') ? [{ column: cause, ...identityTable(rows.causes.size) }] : []),
+    ...(by.includes('cause') ? [{ column: cause, ...numberByFields(rows.causes, ['id']) }] : []),
     ...(ofKind.length > 0 ? [{ column: kind, ...numberByFields(rows.kinds, ofKind as (keyof TaskKind)[]) }] : []),
     ...(ofWorker.length > 0 ? [{ column: worker, ...numberByFields(rows.workers, ofWorker.map(fieldOfWorker)) }] : []),
   ];

@@ -4,13 +4,13 @@ import {
   hideTextTokens,
   type RetryRecord,
   type SensitiveHandlers,
-  type TaskError,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
   taskIdTime,
   toTaskProgress,
 } from '@reeve/tasks';
+import { type CauseSource, findErrorLine } from './cause.ts';
 import { IndexCapacity } from './index-capacity.ts';
 import type { IndexFilter } from './index-filter.ts';
 import { IndexRows } from './index-rows.ts';
@@ -64,7 +64,7 @@ export class TaskIndex {
   /** A mask of the buckets in the current comparison. */
   #compared = bucketTable([]);
   /** The errors of tasks whose spec is unread. Only the spec tells whether their messages may be shown. */
-  readonly #heldErrors = new Map<TaskId, Pick<TaskError, 'code' | 'message'>>();
+  readonly #heldErrors = new Map<TaskId, CauseSource>();
   #hasMasked = false;
 
   constructor({ tasksMax, sensitive }: TaskIndexOptions = {}) {
@@ -402,13 +402,18 @@ export class TaskIndex {
     return kind && (kind.isMasked ?? ((kind.handler ?? kind.command) === undefined && this.#hasMasked));
   }
 
-  #toCause(row: number, { code, message }: Pick<TaskError, 'code' | 'message'>): number {
+  #toCause(row: number, error: CauseSource): number {
+    const { code, message } = error;
     // Such a spec is never read.
     const isMasked = this.rows.sensitive !== undefined && code !== 'spec_invalid' && this.#isMasked(row);
-    if (isMasked !== undefined) return this.rows.causeOf({ code, message }, { isMasked });
+    if (isMasked !== undefined) return this.rows.causeOf(error, { isMasked });
     if (this.#heldErrors.size < HELD_ERRORS_MAX)
-      this.#heldErrors.set(this.rows.idOf(row), { code, message: hideTextTokens(message).slice(0, HELD_MESSAGE_MAX) });
-    return this.rows.causeOf({ code, message }, { isMasked: true });
+      this.#heldErrors.set(this.rows.idOf(row), {
+        code,
+        message: hideTextTokens(message).slice(0, HELD_MESSAGE_MAX),
+        stderr: findErrorLine(error),
+      });
+    return this.rows.causeOf(error, { isMasked: true });
   }
 
   #touchRow(taskId: TaskId): number {

@@ -67,9 +67,9 @@ export class TextChunk {
     }
   }
 
-  /** Yields the rows that have a text in this chunk. */
-  *rows(): Generator<{ readonly row: number; readonly place: number }> {
-    for (let place = 0; place < this.#end; place = nextOffset(this.#bytes, place)) {
+  /** Yields the rows that have a text in this chunk, starting at offset `from`. */
+  *rows(from = 0): Generator<{ readonly row: number; readonly place: number }> {
+    for (let place = from; place < this.#end; place = nextOffset(this.#bytes, place)) {
       const row = rowAt(this.#bytes, place);
       if (row !== NO_ROW) yield { row, place };
     }

@@ -1,14 +1,17 @@
 import type { TextChunk } from './text-chunk.ts';
 
-/** An incremental search for any of several substrings. A repeated call scans only the texts added since. */
+/** Marks with 1 the matching rows of a chunk, starting at offset `from`. */
+export type ChunkSearch = (chunk: TextChunk, from: number, marks: Uint8Array) => void;
+
+/** An incremental search. A repeated call scans only the texts added since. */
 export class TextMatches {
-  readonly #parts: readonly Buffer[];
+  readonly #search: ChunkSearch;
   #marks = new Uint8Array(0);
   /** The offset up to which each chunk was searched. */
   readonly #searched = new WeakMap<TextChunk, number>();
 
-  constructor(parts: readonly string[]) {
-    this.#parts = parts.map((part) => Buffer.from(part, 'utf8'));
+  constructor(search: ChunkSearch) {
+    this.#search = search;
   }
 
   /** Returns a mask with 1 for each matching row. @param rows an exclusive upper bound on rows with a text */
@@ -19,7 +22,7 @@ export class TextMatches {
       this.#marks = larger;
     }
     for (const chunk of chunks) {
-      for (const part of this.#parts) chunk.search(part, this.#searched.get(chunk) ?? 0, this.#marks);
+      this.#search(chunk, this.#searched.get(chunk) ?? 0, this.#marks);
       this.#searched.set(chunk, chunk.end);
     }
     return this.#marks;

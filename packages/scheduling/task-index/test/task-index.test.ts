@@ -440,14 +440,6 @@ describe('filters', () => {
   });
 });
 
-test('causes mask the parts that vary between tasks', () => {
-  const id = (message: string) => toCause({ code: 'handler_failed', message }).id;
-  expect(id('ENOSPC: no space, write /tmp/a/1.png at 03:12')).toBe(id('ENOSPC: no space, write /srv/b/2.jpg at 17:01'));
-  expect(id(`task ${idOf(1)} is late`)).toBe(id(`task ${idOf(2)} is late`));
-  expect(id('exited with code 3')).not.toBe(id('exited with code 17'));
-  expect(id('no such user')).not.toBe(id('no such host'));
-});
-
 test('a cause keeps the exact message until two errors differ', () => {
   const index = new TaskIndex();
   const messageAfter = (number: number, message: string) => {

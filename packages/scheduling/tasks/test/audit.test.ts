@@ -150,11 +150,15 @@ describe('a query', () => {
       { by: ' ada ' },
       { object: 'KEY:ci' },
       { object: 'ci' },
+      { by: 'AD' },
+      { object: 'c' },
       { action: expandAction('Key.*') },
       { since: 5 },
     ];
     const others = [
-      { by: 'ad' },
+      { by: 'adam' },
+      { address: '10.' },
+      { object: 'key:c' },
       { object: 'queue:ci' },
       { action: expandAction('role') },
       { until: 5 },

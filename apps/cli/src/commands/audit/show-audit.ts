@@ -28,6 +28,7 @@ export interface RawAudit {
   readonly since?: string;
   readonly until?: string;
   readonly by?: string;
+  readonly address?: string;
   readonly action?: readonly string[];
   readonly object?: string;
   readonly outcome?: readonly string[];
@@ -70,18 +71,19 @@ export async function showAudit(context: Context, raw: RawAudit): Promise<ExitCo
   });
 }
 
-function toFilter({ since, until, by, object, action, outcome, category }: RawAudit): AuditFilter {
+function toFilter({ since, until, by, address, object, action, outcome, category }: RawAudit): AuditFilter {
   const toTime = (text: string | undefined) => {
     const span = text === undefined ? undefined : parseTime(text, { now: Date.now(), clocks: 'local' });
     if (text !== undefined && !span) throw usageError(`Invalid time ${quote(text)}`, `Examples: ${TIME_FORMS}.`);
     return span?.from;
   };
-  if (by?.trim() === '' || object?.trim() === '')
-    throw usageError('--by and --object require a name', 'Example: --by ci.');
+  if ([by, address, object].some((text) => text?.trim() === ''))
+    throw usageError('--by, --address and --object require a value', 'Example: --by ci.');
   return {
     since: toTime(since),
     until: toTime(until),
     by,
+    address,
     object,
     action: expandWords(action, { noun: 'action', known: AUDIT_ACTIONS, expand: expandAction }),
     outcome: expandWords(outcome, { noun: 'outcome', known: AUDIT_OUTCOMES }),

@@ -28,6 +28,7 @@ export interface RawFilter {
   readonly pinnedTo?: readonly string[];
   readonly tag?: Readonly<Record<string, readonly string[]>>;
   readonly text?: readonly string[];
+  readonly search?: string;
   readonly since?: string;
   readonly until?: string;
   readonly finishedSince?: string;
@@ -55,6 +56,7 @@ const OPTIONS: Readonly<Record<FilterField, true>> = {
   pinnedTo: true,
   tag: true,
   text: true,
+  search: true,
   since: true,
   until: true,
   finishedSince: true,
@@ -98,6 +100,7 @@ export function withFilter(command: Command): Command {
     .option('--pinned-to <release>', 'Filter by the release that the task is pinned to', addText)
     .option('--tag <name=value>', 'Filter by tag, such as customer=42', addTagValue)
     .option('--text <text>', 'Filter by text in the payload or command', addText)
+    .option('--search <words>', 'Filter by words in the short id, names, tags or payload; all must occur', addWords)
     .option('--since <time>', 'Submitted at or after this time: 2h, 02:47, "yesterday 14:00", 2026-01-31T08:00:00Z')
     .option('--until <time>', 'Submitted before this time')
     .option('--finished-since <time>', 'Finished at or after this time')
@@ -113,10 +116,13 @@ export function withFilter(command: Command): Command {
 export async function toFilter(raw: RawFilter, now: number = Date.now()): Promise<IndexFilter | undefined> {
   const given = FILTER_OPTIONS.filter((name) => raw[name] !== undefined);
   if (given.length === 0) return undefined;
-  const [{ parseTime: parseSpan, TIME_FORMS }, { taskIdOf }] = await Promise.all([
+  const [{ parseTime: parseSpan, TIME_FORMS }, { taskIdOf }, { isValidSearch, SEARCH_RULE }] = await Promise.all([
     import('@reeve/console/moment'),
     import('@reeve/sdk/requests'),
+    import('@reeve/task-index'),
   ]);
+  if (raw.search !== undefined && !isValidSearch(raw.search))
+    throw usageError(`Invalid search ${quote(raw.search)}`, `Pass ${SEARCH_RULE}.`);
   const parseTime = (name: 'since' | 'until' | 'finishedSince' | 'finishedUntil') => {
     const text = raw[name];
     if (text === undefined) return {};
@@ -149,6 +155,10 @@ const addText = repeatable((text) => {
   if (text !== '') return text;
   throw new InvalidArgumentError('The value must not be empty.');
 });
+
+function addWords(text: string, before?: string): string {
+  return before === undefined ? text : `${before} ${text}`;
+}
 
 function addChoice<T extends string>(choices: readonly T[]): (text: string, before?: readonly T[]) => readonly T[] {
   return repeatable((text) => {

@@ -1,17 +1,15 @@
-import type { TaskGroups, TaskPage } from '@reeve/console/answers';
+import type { TaskPage } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
-import { type Filter, isFilterName, navigate, tasksHref, toQuery } from '../../data/address.ts';
+import { navigate, tasksHref, toQuery } from '../../data/address.ts';
 import { request } from '../../data/api.ts';
-import { may } from '../../data/session.ts';
-import { normalizeFilterValue } from '../time/typed-time.ts';
+import { parseSearch } from '../../data/search-syntax.ts';
+import { shortId } from '../text/task-name.ts';
+import { toTypedFilter } from '../time/typed-time.ts';
 
 /** Matches a task id anywhere in a string. */
 export const TASK_ID_PATTERN = /[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}/i;
-const SEARCHED_FIELDS = ['handler', 'queue', 'schedule', 'command', 'host', 'worker'] as const;
-/** Archived tasks and tenants are found only by their exact names. */
-const EXACT_FIELDS = ['handler', 'queue', 'schedule', 'fairnessKey'] as const;
 
-/** Searches by task id, filter expression, name or payload text. */
+/** Searches tasks. See `search-syntax.ts`. */
 export function Search() {
   const [notice, setNotice] = useState('');
   const find = async (event: SubmitEvent) => {
@@ -36,7 +34,7 @@ export function Search() {
           name="find"
           type="search"
           placeholder="Search: id, name, tag"
-          aria-label="Search by task id, handler, queue, schedule, worker, tag or payload"
+          aria-label="Search by task id, handler, queue, schedule, tag or payload"
           aria-describedby="found"
           autocomplete="off"
           spellcheck={false}
@@ -55,46 +53,23 @@ export function findTaskHref(text: string): string | undefined {
   return id && `/tasks/${id.toLowerCase()}`;
 }
 
+/** Returns the page of the task whose id was typed, or else the list. Asks the list, because it includes archived tasks. */
 async function search(text: string): Promise<string | undefined> {
-  const task = findTaskHref(text);
-  if (task !== undefined) return task;
-  const filter = parseFilter(text);
-  if (filter !== undefined && Object.keys(filter).every(isFilterName)) return tasksHref(filter);
-  // Treat unknown field names as tags.
-  const withTags = filter && mapNames(filter, (name) => (isFilterName(name) ? name : `tag.${name}`));
-  const tagged = withTags === undefined ? [] : [await probe(withTags)];
-  if (tagged[0]?.matches === 'some') return tagged[0].href;
-  for (const name of SEARCHED_FIELDS) {
-    const { groups } = await request<TaskGroups>(`/tasks/groups?by=${name}`);
-    const values = groups.map((group) => group[name]).filter((value) => value !== undefined);
-    const exact = values.filter((value) => value === text);
-    const found = exact.length > 0 ? exact : values.filter((value) => value.toLowerCase().includes(text.toLowerCase()));
-    if (found.length > 0) return tasksHref({ [name]: found.slice(0, 20) });
+  const conditions = parseSearch(text);
+  const isOneWord = conditions[0]?.[0] === 'search' && !/\s/.test(text);
+  const [id] = (isOneWord && TASK_ID_PATTERN.exec(text)) || [];
+  if (id !== undefined) {
+    const { tasks, incomplete, reading } = await request<TaskPage>(`/tasks?id=${id}`);
+    // Otherwise the id may be that of an order in a payload.
+    if (tasks.length > 0 || (incomplete ?? reading) !== undefined) return findTaskHref(id);
   }
-  const names = [...(may('payloads', 'any') ? ['text'] : []), ...EXACT_FIELDS];
-  const probes = [...tagged, ...(await Promise.all(names.map((name) => probe({ [name]: text }))))];
+  const filter = toTypedFilter(conditions);
+  const page = await request<TaskPage>(`/tasks?${toQuery(filter)}&limit=2`);
+  const [first, second] = page.tasks;
+  if (first && !second && shortId(first.taskId) === text.toLowerCase()) return `/tasks/${first.taskId}`;
   // The list says what could not be searched, and offers to continue.
-  return (probes.findLast(({ matches }) => matches === 'some') ?? probes.find(({ matches }) => matches === 'unknown'))
-    ?.href;
-}
-
-/** Parses a filter expression such as `state:failed customer=42`. */
-function parseFilter(text: string): Filter | undefined {
-  const parts = text.split(/\s+/).map((word) => /^([^:=]+)[:=](.+)$/.exec(word));
-  if (parts.some((part) => part === null)) return undefined;
-  return Object.fromEntries(parts.map((part) => [part?.[1], normalizeFilterValue(part?.[1] ?? '', part?.[2] ?? '')]));
-}
-
-function mapNames(filter: Filter, nameOf: (name: string) => string): Filter {
-  return Object.fromEntries(Object.entries(filter).map(([name, value]) => [nameOf(name), value]));
-}
-
-/** Asks the list, because it includes archived tasks. */
-async function probe(
-  filter: Filter,
-): Promise<{ readonly href: string; readonly matches: 'some' | 'none' | 'unknown' }> {
-  const page = await request<TaskPage>(`/tasks?${toQuery(filter)}&limit=1`);
-  const isComplete =
-    (page.next ?? page.incomplete ?? page.reading ?? page.searchedSince ?? page.completeTo) === undefined;
-  return { href: tasksHref(filter), matches: page.tasks.length > 0 ? 'some' : isComplete ? 'none' : 'unknown' };
+  const isPartial =
+    (page.next ?? page.incomplete ?? page.reading ?? page.searchedSince ?? page.completeTo) !== undefined;
+  // The chips of the list show how conditions were read.
+  return first || isPartial || conditions.some(([name]) => name !== 'search') ? tasksHref(filter) : undefined;
 }

@@ -1,5 +1,7 @@
 import { isRelativeTime, parseTime, type Span } from '@reeve/console/moment';
+import type { Filter } from '../../data/address.ts';
 import { RequestError } from '../../data/api.ts';
+import { type Condition, toFilter } from '../../data/search-syntax.ts';
 import { TIME_NAMES } from '../../data/time-names.ts';
 import { zone } from '../text/format.ts';
 
@@ -10,10 +12,17 @@ export function parseTypedTime(text: string): Span {
   throw new RequestError({ detail: `Invalid time "${text}". Use a format such as 02:47 or 2h ago.` });
 }
 
+/** Combines typed conditions, whose times are in the page's time zone. @throws RequestError */
+export function toTypedFilter(conditions: readonly Condition[]): Filter {
+  const result = toFilter(conditions.map(([name, value]) => [name, normalizeFilterValue(name, value)]));
+  if ('problem' in result) throw new RequestError({ detail: result.problem });
+  return result.filter;
+}
+
 /**
  * Normalizes a typed filter value for the URL. A time such as 02:47 becomes absolute, so that shared links stay valid.
  */
-export function normalizeFilterValue(name: string, value: string): string {
+function normalizeFilterValue(name: string, value: string): string {
   if (!TIME_NAMES.has(name) || isRelativeTime(value)) return value;
   const span = parseTime(value, { now: Date.now(), clocks: zone.value });
   return span === undefined ? value : toUrlTime(span.from);

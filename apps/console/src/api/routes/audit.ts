@@ -40,11 +40,12 @@ const count = z.coerce.number().int().min(1).max(AUDIT_LIMIT_MAX).optional();
 const query = z.strictObject({
   since: filterFields.since.describe('Only entries at or after this time.'),
   until: filterFields.until.describe('Only entries before this time.'),
-  by: name.describe('Name of the actor, in any case.'),
+  by: name.describe('Name of the actor or a part of it, in any case.'),
+  address: name.describe("The client's IP address, or a part of it."),
   action: listOf(expandAction, AUDIT_ACTIONS).describe(
     'Actions such as `key.create`, or their subject, such as `key`.',
   ),
-  object: name.describe('Such as `key:ci`, or only the name.'),
+  object: name.describe('Such as `key:ci`, a part of the name, or a short task id.'),
   outcome: anyOf(AUDIT_OUTCOMES),
   category: anyOf(AUDIT_CATEGORIES),
   limit: count.describe(`Maximum number of entries. Default: ${LIMIT}.`),

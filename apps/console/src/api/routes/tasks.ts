@@ -5,7 +5,7 @@ import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/tas
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
 import { auditSubmits } from '../../audit/audit-request.ts';
-import { formatAuthor } from '../../auth/caller.ts';
+import { formatAuthor, hasRight } from '../../auth/caller.ts';
 import { hideForeignErrors } from '../../auth/foreign-errors.ts';
 import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { maskedField, showTask } from '../../sensitive/reveal.ts';
@@ -127,7 +127,7 @@ const READ_ROUTES: readonly ApiRoute[] = [
     operationId: 'listFailures',
     summary: 'List failures by cause, most frequent first',
     description:
-      'Covers the last 24 hours unless `finishedSince` is given. Leaves out archived tasks, unless `archived` is set.',
+      'Covers the last 24 hours unless `finishedSince` is given. Leaves out archived tasks, unless `archived` is set. With the "payloads" right, commands are also grouped by the error in their output.',
     query: z.strictObject({ ...filterFields, archived: archivedField }),
     response: responses.failures,
     run: async (context) => {
@@ -136,9 +136,10 @@ const READ_ROUTES: readonly ApiRoute[] = [
       const filter = await restrictSearch(context, requested);
       const now = Date.now();
       const since = finishedSince ?? now - DAY_MS;
+      const asked = { since, now, filter, byOutput: hasRight(context.caller, 'payloads') };
       const { groups, ...coverage } = archived
-        ? await groupFailuresWithArchived(context, { since, now, filter })
-        : { groups: failuresSince(state.index.rows, { since, now, filter }) };
+        ? await groupFailuresWithArchived(context, asked)
+        : { groups: failuresSince(state.index.rows, asked) };
       const found = groups.map(({ cause, work, ...rest }) => ({
         error: { code: cause.code, message: cause.message, cause: cause.id },
         ...work,

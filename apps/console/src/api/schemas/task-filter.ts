@@ -1,4 +1,11 @@
-import { type FilterField, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
+import {
+  type FilterField,
+  type IndexFilter,
+  isMistakenTimestamp,
+  isValidSearch,
+  SEARCH_RULE,
+  TIME_FIELDS,
+} from '@reeve/task-index';
 import * as z from 'zod';
 import { parseTaskId } from '../tasks/requested-task.ts';
 import { taskState } from './responses.ts';
@@ -76,6 +83,10 @@ export const filterFields = {
     .meta({ description: 'Tag value, for example tag.customer=42.' }),
   text: name.refine(isSearchable, `must have 1 to ${SEARCHED_MAX} search terms`).optional().meta({
     description: 'Text in the first 1,024 characters of the payload or command. Requires the "payloads" right.',
+  }),
+  search: z.string().refine(isValidSearch, `must have ${SEARCH_RULE}`).optional().meta({
+    description:
+      'Words that must each occur in the last 8 characters of the id, or in the queue, handler, program, schedule, tags, tenant, child key, awaited signals or, with the "payloads" right, the `text`.',
   }),
   since: time.meta({
     description: 'Submitted at or after this time: milliseconds since the epoch, ISO 8601, or an age such as 2h.',

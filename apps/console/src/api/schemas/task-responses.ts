@@ -25,7 +25,7 @@ const errorSummary = z
     message: z
       .string()
       .describe(
-        'First line of the message. Numbers and file names that differ within a cause are removed. A task with sensitive paths has only its code here.',
+        'First line of the message. Numbers, ids and addresses that differ within a cause are removed. A task with sensitive paths has only its code here.',
       ),
     cause: z.string().describe('Id of the failure cause, for the "cause" filter.'),
   })

@@ -52,13 +52,14 @@ export async function countWithArchived(context: Context, filter: IndexFilter, n
 }
 
 /** Groups the failures in the index and the newest ones in history. */
-export async function groupFailuresWithArchived(context: Context, { since, now, filter }: Required<FailuresAsked>) {
+export async function groupFailuresWithArchived(context: Context, { filter, ...asked }: Required<FailuresAsked>) {
+  const { since } = asked;
   // Rounded, so that requests for a period up to now share a read.
   const sample = await readSample(context, { ...filter, finishedSince: since - (since % 60_000) }, FAILURES);
   const toKey = ({ cause, work }: FailureGroup) => JSON.stringify([cause.id, work.handler, work.command]);
-  const live = failuresSince(context.state.index.rows, { since, now, filter });
+  const live = failuresSince(context.state.index.rows, { ...asked, filter });
   const merged = new Map<string, FailureGroup & { archived?: number }>(live.map((group) => [toKey(group), group]));
-  const archived = sample.index === undefined ? [] : failuresSince(sample.index.rows, { since, now });
+  const archived = sample.index === undefined ? [] : failuresSince(sample.index.rows, asked);
   for (const group of archived)
     merged.set(toKey(group), { ...mergeFailures(merged.get(toKey(group)), group), archived: group.tasks });
   const groups = [...merged.values()].sort((a, b) => b.tasks + b.again - a.tasks - a.again);

@@ -39,7 +39,8 @@ export async function selectTasks(
         })
       : undefined;
   // A retry also depends on reruns, whatever their state.
-  const scanned = scope === undefined ? chosen : { since: chosen.since, release: chosen.release, text: chosen.text };
+  const { since, release, text, search } = chosen;
+  const scanned = scope === undefined ? chosen : { since, release, text, search };
   for await (const index of new MatchingTasks(session, scanned).all(signal, onScanned)) {
     counted.add(index.rows);
     scope?.add(index);

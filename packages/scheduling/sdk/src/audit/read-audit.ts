@@ -98,10 +98,10 @@ export async function readAudit(
 }
 
 /** Shows a step of a bulk change as a change of the task that was asked for. */
-function narrowToTask(listing: AuditListing, taskId: string | undefined): AuditListing {
-  if (taskId === undefined) return listing;
+function narrowToTask(listing: AuditListing, idEnd: string | undefined): AuditListing {
+  if (idEnd === undefined) return listing;
   const entries = listing.entries.map(({ taskIds, ...entry }) =>
-    taskIds ? { ...entry, object: `task:${taskId}` } : entry,
+    taskIds ? { ...entry, object: `task:${taskIds.find((taskId) => taskId.endsWith(idEnd))}` } : entry,
   );
   return { ...listing, entries };
 }

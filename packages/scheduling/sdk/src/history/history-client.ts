@@ -1,5 +1,5 @@
 import { chunk } from '@reeve/base';
-import type { ArchivedRun, HistoryCalls } from '@reeve/task-index';
+import { type ArchivedRun, type HistoryCalls, readsValues } from '@reeve/task-index';
 import { existAll, type HistoryState, HistoryStore } from '@reeve/task-store';
 import {
   type Layout,
@@ -60,8 +60,7 @@ export class HistoryClient {
     options?: HistoryCallOptions,
   ): Promise<HistoryCalls[Name]['response'] | undefined> {
     const { filter } = body as HistoryCalls['list']['request'];
-    if (this.#readSensitive === undefined || (filter?.text ?? filter?.cause) === undefined)
-      return this.#send(name, body, options);
+    if (this.#readSensitive === undefined || !readsValues(filter ?? {})) return this.#send(name, body, options);
     const { declarations } = await this.#readSensitive();
     return this.#send(name, { ...body, sensitive: declarations }, options);
   }

@@ -44,7 +44,8 @@ export class MatchingTasks {
     this.#session = session;
     this.#filter = filter;
     const { state, phase, awaitingSignal, key, finishedSince, finishedUntil, cause, worker, host, release } = filter;
-    this.#needsRetryRecords = (phase ?? awaitingSignal ?? cause ?? worker ?? host ?? release) !== undefined;
+    this.#needsRetryRecords =
+      (phase ?? awaitingSignal ?? filter.search ?? cause ?? worker ?? host ?? release) !== undefined;
     const isOpen = (one: string) => one === 'waiting' || one === 'running';
     this.#wants = {
       open: (state === undefined || state.some(isOpen)) && (finishedSince ?? finishedUntil) === undefined,
@@ -146,7 +147,8 @@ export class MatchingTasks {
       if (this.#wants.open && this.#needsRetryRecords) index.triedBefore(taskId);
     }
     const unread = index.takeUnread(taskIds.length);
-    await readUnread(client, { index, unread, layout, request, records, isSearched: this.#filter.text !== undefined });
+    const isSearched = (this.#filter.text ?? this.#filter.search) !== undefined;
+    await readUnread(client, { index, unread, layout, request, records, isSearched });
     for (const taskId of taskIds) {
       const workerId = running.get(taskId);
       if (workerId !== undefined && index.stateOf(taskId) === 'waiting') index.assigned(taskId, { workerId }, 0);

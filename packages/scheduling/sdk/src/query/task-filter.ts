@@ -6,7 +6,7 @@ import {
   toDateIfTemporal,
   toTemporalText,
 } from '@reeve/base';
-import { ANY_SIGNAL, type FilterField, type IndexFilter, PHASES } from '@reeve/task-index';
+import { ANY_SIGNAL, type FilterField, type IndexFilter, isValidSearch, PHASES, SEARCH_RULE } from '@reeve/task-index';
 import type { TaskDescription } from '@reeve/task-store';
 import { OUTCOMES } from '@reeve/tasks';
 import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
@@ -63,6 +63,8 @@ export interface TaskFilter {
   readonly tags?: Readonly<Record<string, AnyOf<string>>> | undefined;
   /** Text in the first 1,024 characters of the payload or command, ignoring case. */
   readonly text?: AnyOf<string> | undefined;
+  /** Words that must each occur in the task's short id, names, tags, keys, awaited signals or `text`, ignoring case. */
+  readonly search?: string | undefined;
   /** Submitted at or after this time. */
   readonly since?: FilterTime | undefined;
   /** Submitted before this time. */
@@ -107,6 +109,10 @@ const PARSERS: { readonly [Field in Exclude<FilterField, 'tag'>]: Parser<Field> 
   pinnedTo: parseNames,
   tags: parseTagValues,
   text: parseNames,
+  search: (value) => {
+    if (typeof value === 'string' && isValidSearch(value)) return value;
+    throw invalidArgument(`Invalid \`search\` ${quoteValue(value)}: expected ${SEARCH_RULE}.`);
+  },
   since: parseTime,
   until: parseTime,
   finishedSince: parseTime,

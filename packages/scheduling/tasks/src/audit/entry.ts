@@ -172,8 +172,9 @@ function shorten(given: string): string {
 /** Omits the terms of a text search, which quote payloads, and truncates the rest. */
 function cleanDetails(about: AuditDetails): AuditDetails {
   const { filter } = about;
-  const isSearch = typeof filter === 'object' && filter !== null && 'text' in filter && filter.text !== undefined;
-  const text = hideCredentials(stringify(isSearch ? { ...about, filter: { ...filter, text: MASK } } : about));
+  const terms = ['text', 'search'].filter((name) => (filter as AuditDetails | undefined)?.[name] !== undefined);
+  const masked = { ...(filter as object), ...Object.fromEntries(terms.map((name) => [name, MASK])) };
+  const text = hideCredentials(stringify(terms.length > 0 ? { ...about, filter: masked } : about));
   return text.length <= ABOUT_MAX ? JSON.parse(text) : { start: `${text.slice(0, ABOUT_MAX / 2)}…` };
 }
 

@@ -11,8 +11,11 @@ export interface AuditFilter {
   readonly since?: number | undefined;
   /** Exclusive. */
   readonly until?: number | undefined;
+  /** Any part of the name. */
   readonly by?: string | undefined;
-  /** `kind:name`, or only the name. */
+  /** Any part of the client's IP address. */
+  readonly address?: string | undefined;
+  /** `kind:name`, or any part of the name. */
   readonly object?: string | undefined;
   readonly action?: readonly string[] | undefined;
   readonly outcome?: readonly AuditOutcome[] | undefined;
@@ -47,12 +50,16 @@ export function selectCategories({ category, action, outcome }: AuditFilter): re
 export function toMatcher(query: Omit<AuditQuery, 'limit'>): (entry: AuditEntry) => boolean {
   const { since = 0, until = Number.POSITIVE_INFINITY, action, outcome, before } = query;
   const categories = selectCategories(query);
-  const [by, object] = [query.by, query.object].map((text) => text && toSearchKey(text));
-  const taskId = toAuditedTask(query.object);
-  const hasObject = (entry: AuditEntry, key: string) =>
-    entry.object === undefined
-      ? entry.taskIds?.includes(taskId ?? '') === true
-      : listObjectKeys(entry.object).includes(key);
+  const [by, address, object] = [query.by, query.address, query.object].map((text) => text && toSearchKey(text));
+  const idEnd = toAuditedTask(query.object);
+  const hasObject = (entry: AuditEntry, key: string) => {
+    if (entry.object === undefined)
+      return idEnd !== undefined && entry.taskIds?.some((id) => id.endsWith(idEnd)) === true;
+    const [whole, name] = listObjectKeys(entry.object);
+    return (
+      whole === key || name.includes(key) || (idEnd !== undefined && whole.startsWith('task:') && name.endsWith(idEnd))
+    );
+  };
   return (entry) =>
     categories.includes(entry.category) &&
     entry.lastAt >= since &&
@@ -60,13 +67,14 @@ export function toMatcher(query: Omit<AuditQuery, 'limit'>): (entry: AuditEntry)
     (before === undefined || newestFirst(before, entry) < 0) &&
     action?.includes(entry.action) !== false &&
     outcome?.includes(entry.outcome) !== false &&
-    (!by || toSearchKey(entry.by) === by) &&
+    (!by || toSearchKey(entry.by).includes(by)) &&
+    (!address || toSearchKey(entry.address ?? '').includes(address)) &&
     (!object || hasObject(entry, object));
 }
 
-/** Returns the task that the `object` of a filter names, if it names one. */
+/** Returns the task id that the `object` of a filter is, or its end as lists show it. */
 export function toAuditedTask(object = ''): string | undefined {
-  return /^(?:task:)?([0-9a-f-]{36})$/.exec(toSearchKey(object))?.[1];
+  return /^(?:task:)?([0-9a-f-]{8,36})$/.exec(toSearchKey(object))?.[1];
 }
 
 export function toSearchKey(text: string): string {

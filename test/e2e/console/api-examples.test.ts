@@ -41,12 +41,18 @@ test('every example of the API page runs as copied, and changes no task or setti
   await ask('/schedules/nightly', { cron: '0 0 29 2 *', task: { handler: 'mail' } }, 'PUT');
   const readState = async () => {
     const { tasks } = await ask<TaskPage>('/tasks?limit=1000');
-    const isLeftOver = ({ spec, state }: (typeof tasks)[number]) => spec?.queue === EXAMPLE_NAME && state === 'cancelled';
+    const isLeftOver = ({ spec, state }: (typeof tasks)[number]) =>
+      spec?.queue === EXAMPLE_NAME && state === 'cancelled';
     const settings = JSON.stringify(await Promise.all(SETTINGS.map((name) => ask(`/${name}`))));
-    return { tasks: tasks.filter((task) => !isLeftOver(task)), settings: settings.replace(/,"(?:lastUsedAt|at)":\d+/g, '') };
+    return {
+      tasks: tasks.filter((task) => !isLeftOver(task)),
+      settings: JSON.parse(settings.replace(/,"usedAt":\d+/g, '')),
+    };
   };
   await eventuallyPasses(async () =>
-    expect((await readState()).tasks).toMatchObject(['waiting', 'succeeded', 'failed'].map((state) => ({ state, spec: {} }))),
+    expect((await readState()).tasks).toMatchObject(
+      ['waiting', 'succeeded', 'failed'].map((state) => ({ state, spec: {} })),
+    ),
   );
   const before = await readState();
 

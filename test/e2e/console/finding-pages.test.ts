@@ -69,7 +69,9 @@ async function fail(error: string, ageMs = 0): Promise<TaskId> {
       const url = page.url();
       await search(page, text);
       await page.waitForURL((now) => now.href !== url);
-      await expectValue(page, "[...document.querySelectorAll('tr[data-task]')].map((row) => row.dataset.task)", [delayed]);
+      await expectValue(page, "[...document.querySelectorAll('tr[data-task]')].map((row) => row.dataset.task)", [
+        delayed,
+      ]);
     }
     await search(page, 'state:failed state:succeeded');
     await expectCount(page.locator('tr[data-task]'), 6);
@@ -80,9 +82,15 @@ async function fail(error: string, ageMs = 0): Promise<TaskId> {
   test('Failures counts, lists and retries the tasks of its time range, and offers no retry of a replaced task', async () => {
     const page = await open('/failures');
     const cause = (text: string) => page.locator('.causes > li').filter({ hasText: text });
-    for (const [range, tasks] of [['Last 7 days', 4], ['Last 24 hours', 3], ['Last hour', 2]] as const) {
+    for (const [range, tasks] of [
+      ['Last 7 days', 4],
+      ['Last 24 hours', 3],
+      ['Last hour', 2],
+    ] as const) {
       await page.getByRole('link', { name: range }).click();
-      await cause('HTTP 503').getByRole('button', { name: `Retry ${tasks}:` }).click();
+      await cause('HTTP 503')
+        .getByRole('button', { name: `Retry ${tasks}:` })
+        .click();
       await page.getByRole('heading', { name: `Retry ${tasks} tasks?` }).waitFor();
       await page.keyboard.press('Escape');
     }
@@ -100,7 +108,10 @@ async function fail(error: string, ageMs = 0): Promise<TaskId> {
     const page = await open('/audit');
     const today = new Date().toLocaleDateString('sv', { timeZone: 'Pacific/Kiritimati' });
     for (const label of ['Since', 'Until']) await page.getByLabel(label).fill(today);
-    for (const [object, action] of [[delayed.slice(-8), 'task.cancel'], ['billing', 'key.create']] as const) {
+    for (const [object, action] of [
+      [delayed.slice(-8), 'task.cancel'],
+      ['billing', 'key.create'],
+    ] as const) {
       await page.getByLabel('Object').fill(object);
       await page.getByRole('button', { name: 'Search' }).click();
       await page.getByRole('cell', { name: action }).waitFor();

@@ -39,9 +39,9 @@ const work = fc.oneof(
   fc.record({ kind: fc.constant('command' as const), argv: fc.array(text, { minLength: 1, maxLength: 3 }) }),
 );
 
-test('whatever a row shows finds that row, in the index and in history', () => {
+test('whatever a row shows finds that row, in the index and in history', async () => {
   const row = fc.record({ work, queue: name, childKey: text, tags: fc.record({ release: words, note: text }) });
-  const property = fc.property(fc.uint8Array({ minLength: 10, maxLength: 10 }), row, (random, fields) => {
+  await fc.assert(fc.property(fc.uint8Array({ minLength: 10, maxLength: 10 }), row, (random, fields) => {
     const { taskId, spec, find } = store(random, fields);
     const { work, queue, childKey, tags } = fields;
     const shown = [
@@ -57,8 +57,7 @@ test('whatever a row shows finds that row, in the index and in history', () => {
       // No further word is ignored.
       expect([one, find(`${one} "nowhere-ø"`)]).toEqual([one, [false, false]]);
     }
-  });
-  fc.assert(property, { numRuns: 100 });
+  }), { numRuns: 100 });
 });
 
 test('a search finds neither sensitive values, nor payloads without the right, nor the id of a parent', () => {

@@ -47,7 +47,10 @@ const setAndReset = (path: string, field: string, value: unknown): readonly Step
 const RATE: readonly Step[] = [[`PUT /rates/queue/${NAME}`, { rate: '10/s' }], [`DELETE /rates/queue/${NAME}`]];
 const SET_BREAKER: Step = [`PUT /breakers/handler/${NAME}`, { failures: 5 }];
 const REMOVE_BREAKER: Step = [`DELETE /breakers/handler/${NAME}`];
-const PAUSE = onSchedule([`POST /schedules/${NAME}/pause`, { reason: 'Holiday' }], [`POST /schedules/${NAME}/resume`, {}]);
+const PAUSE = onSchedule(
+  [`POST /schedules/${NAME}/pause`, { reason: 'Holiday' }],
+  [`POST /schedules/${NAME}/resume`, {}],
+);
 const REMOVAL: readonly Step[] = [
   [`POST ${PERSON}/remove`, {}],
   [`POST ${PERSON}/readmit`, {}],

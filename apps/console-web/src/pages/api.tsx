@@ -35,8 +35,8 @@ export function ApiPage() {
       <p class="cluster-summary">
         Everything in this console is available through the HTTP API. Set <code>$KEY</code> to an API key from the{' '}
         {mayOpen('/access') ? <a href="/access">Access</a> : "administrators' Access"} page. The examples change only
-        what they create under the name <code>{EXAMPLE_NAME}</code>, so a request that needs a real fleet, worker, subscriber or
-        browser has none. The full specification is available as{' '}
+        what they create under the name <code>{EXAMPLE_NAME}</code>, so a request that needs a real fleet, worker,
+        subscriber or browser has none. The full specification is available as{' '}
         <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">
           OpenAPI
         </a>
@@ -98,7 +98,9 @@ function CallItem({ call }: { readonly call: Call }) {
         <code>{request}</code>
       </h2>
       <p>
-        {`${summary}. ${description}`.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}
+        {`${summary}. ${description}`
+          .split('`')
+          .map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}
         {right && <span class="detail"> Requires the "{right}" right.</span>}
       </p>
       {inQuery.length > 0 && <p class="detail">Query parameters: {inQuery.join(', ')}</p>}

@@ -162,8 +162,8 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
             {work}
           </a>{' '}
           <span class="message">
-<TerminalText text={error.message} />
-</span>
+            <TerminalText text={error.message} />
+          </span>
         </p>
         <CauseFacts cause={cause} />
         {paused && <p class="detail">{holdText('Paused', paused)}</p>}
@@ -206,26 +206,26 @@ function CauseFacts({ cause: { error, handler, firstAt, lastAt, common } }: { re
     common.queue && `queue ${common.queue}`,
   ].filter(Boolean);
   return (
-        <p class="detail">
-          {error.code}
-          {handler !== undefined && mayOpen('/handlers') && (
-            <>
-              {' · '}
-              <a href={`/handlers/${encodeURIComponent(handler)}`} aria-label={`View handler ${handler}`}>
-                View handler
-              </a>
-            </>
-          )}
-          {firstAt !== undefined && lastAt !== undefined && (
-            <>
-              {' · '}
-              <Span from={firstAt} to={lastAt} />
-            </>
-          )}
-          {shared.length > 0 && (
-            <strong class="common"> · all on {shared.join(' and ')}, unlike most successful tasks</strong>
-          )}
-          {common.tag && <strong class="common"> · all tagged {common.tag}, unlike most successful tasks</strong>}
-        </p>
+    <p class="detail">
+      {error.code}
+      {handler !== undefined && mayOpen('/handlers') && (
+        <>
+          {' · '}
+          <a href={`/handlers/${encodeURIComponent(handler)}`} aria-label={`View handler ${handler}`}>
+            View handler
+          </a>
+        </>
+      )}
+      {firstAt !== undefined && lastAt !== undefined && (
+        <>
+          {' · '}
+          <Span from={firstAt} to={lastAt} />
+        </>
+      )}
+      {shared.length > 0 && (
+        <strong class="common"> · all on {shared.join(' and ')}, unlike most successful tasks</strong>
+      )}
+      {common.tag && <strong class="common"> · all tagged {common.tag}, unlike most successful tasks</strong>}
+    </p>
   );
 }

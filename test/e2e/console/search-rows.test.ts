@@ -41,23 +41,26 @@ const work = fc.oneof(
 
 test('whatever a row shows finds that row, in the index and in history', async () => {
   const row = fc.record({ work, queue: name, childKey: text, tags: fc.record({ release: words, note: text }) });
-  await fc.assert(fc.property(fc.uint8Array({ minLength: 10, maxLength: 10 }), row, (random, fields) => {
-    const { taskId, spec, find } = store(random, fields);
-    const { work, queue, childKey, tags } = fields;
-    const shown = [
-      work.kind === 'handler' ? work.handler : `$ ${work.argv[0]}`,
-      previewWork(spec),
-      childKey,
-      tags.note,
-    ];
-    const typed = [taskId.slice(-8), queue, tags.release.toUpperCase(), `release=${tags.release}`];
-    typed.push(`note=${quote(tags.note)}`, `state:succeeded ${queue} ${tags.release}`);
-    for (const one of [...typed, ...shown.filter(isValidSearch).map(quote)]) {
-      expect([one, find(one)]).toEqual([one, [true, true]]);
-      // No further word is ignored.
-      expect([one, find(`${one} "nowhere-ø"`)]).toEqual([one, [false, false]]);
-    }
-  }), { numRuns: 100 });
+  await fc.assert(
+    fc.property(fc.uint8Array({ minLength: 10, maxLength: 10 }), row, (random, fields) => {
+      const { taskId, spec, find } = store(random, fields);
+      const { work, queue, childKey, tags } = fields;
+      const shown = [
+        work.kind === 'handler' ? work.handler : `$ ${work.argv[0]}`,
+        previewWork(spec),
+        childKey,
+        tags.note,
+      ];
+      const typed = [taskId.slice(-8), queue, tags.release.toUpperCase(), `release=${tags.release}`];
+      typed.push(`note=${quote(tags.note)}`, `state:succeeded ${queue} ${tags.release}`);
+      for (const one of [...typed, ...shown.filter(isValidSearch).map(quote)]) {
+        expect([one, find(one)]).toEqual([one, [true, true]]);
+        // No further word is ignored.
+        expect([one, find(`${one} "nowhere-ø"`)]).toEqual([one, [false, false]]);
+      }
+    }),
+    { numRuns: 100 },
+  );
 });
 
 test('a search finds neither sensitive values, nor payloads without the right, nor the id of a parent', () => {

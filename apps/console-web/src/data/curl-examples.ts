@@ -99,6 +99,7 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
   getTaskLogs: onTask(['GET /tasks/$ID/logs']),
   streamTask: [SUBMIT, CANCEL, ['GET /tasks/$ID/stream']],
   cancelTask: onTask(),
+  deleteTask: [SUBMIT, ...FINISH, ['DELETE /tasks/$ID']],
   startTask: onTask(['POST /tasks/$ID/start', {}]),
   retryTask: [SUBMIT, ...FINISH, ['POST /tasks/$ID/retry', { dryRun: true }]],
   signalTask: onTask(['POST /tasks/$ID/signals/approve', { payload: true }]),

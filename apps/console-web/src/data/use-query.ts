@@ -14,7 +14,7 @@ export type Follow = 'news' | 'once' | number;
 
 /** The errors of the reads on the page. */
 export const readErrors = new Store<readonly RequestError[]>([]);
-const reloadCount = new Store(0);
+export const reloadCount = new Store(0);
 
 /** Caches responses, so that navigating back renders immediately. */
 const cache = new Map<string, Read<unknown>>();

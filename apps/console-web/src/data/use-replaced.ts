@@ -1,7 +1,9 @@
 import type { ChangePreview } from '@reeve/console/answers';
 import { useEffect, useState } from 'preact/hooks';
 import type { Filter } from './address.ts';
-import { request } from './api.ts';
+import { sendWrite } from './api.ts';
+import { useStore } from './store.ts';
+import { reloadCount } from './use-query.ts';
 
 /** A dry run reads every task that it selects. For more, only the dialog of the retry asks. */
 const TASKS_MAX = 500;
@@ -19,13 +21,14 @@ export function useReplaced(filter: Filter, tasks: number): number | undefined {
   const body = JSON.stringify({ do: 'retry', filter, dryRun: true });
   const [known, setKnown] = useState<{ readonly body: string; readonly replaced: number }>();
   const isAsked = tasks > 0 && tasks <= TASKS_MAX;
+  const reloads = useStore(reloadCount);
   useEffect(() => {
     if (!isAsked) return;
     let isStale = false;
     queue = queue.then(async () => {
       if (isStale) return;
-      const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
-      const replaced = await request<ChangePreview>('/tasks/change', init).then(
+      const dryRun = { method: 'POST', path: '/tasks/change', body: JSON.parse(body) } as const;
+      const replaced = await sendWrite<ChangePreview>(dryRun).then(
         ({ leftOut }) => leftOut.rerun + leftOut.superseded + leftOut.children,
         // The dialog repeats the request, and shows its error.
         () => 0,
@@ -35,7 +38,7 @@ export function useReplaced(filter: Filter, tasks: number): number | undefined {
     return () => {
       isStale = true;
     };
-  }, [body, tasks, isAsked]);
+  }, [body, tasks, isAsked, reloads]);
   if (!isAsked) return 0;
   return known?.body === body ? Math.min(tasks, known.replaced) : undefined;
 }

@@ -84,7 +84,7 @@ described('console pages', () => {
     const page = await open('/');
     for (const path of PAGES) {
       await page.goto(new URL(path, it.link).href);
-      await page.waitForSelector('main :is(h1, .page-header) ~ :is(table, .empty, ul, dl, section)');
+      await page.waitForSelector('main :is(h1, .page-header) ~ :is(table, .empty, ul, dl, section, details)');
       await expectFlawlessInAllViews(page);
     }
   }, 240_000);
@@ -215,7 +215,7 @@ described('console pages', () => {
     await page.keyboard.press('/');
     await page.keyboard.type('IMG SRC');
     await page.keyboard.press('Enter');
-    await page.getByRole('link', { name: 'text: IMG SRC. Remove filter' }).waitFor();
+    await page.getByRole('link', { name: 'search: IMG SRC. Remove filter' }).waitFor();
     await page.locator(`tr[data-task="${taskId}"]`).waitFor();
   });
 

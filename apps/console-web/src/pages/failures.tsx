@@ -9,7 +9,7 @@ import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../compo
 import { countText, durationText, holdText, numberText } from '../components/text/format.ts';
 import { Count, Empty, Span, TerminalText } from '../components/text/text.tsx';
 import { address, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
-import { findLimit, mayOpen } from '../data/session.ts';
+import { findLimit, may, mayOpen } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
 import { useClusterQuery, useQuery } from '../data/use-query.ts';
 import { useReplaced } from '../data/use-replaced.ts';
@@ -105,7 +105,7 @@ function useRetryable(path: string, all: Failures | undefined): (cause: Cause) =
   const own = read.is === 'ready' ? read.data : undefined;
   return (cause) => {
     const { tasks = 0, archived = 0 } = (limit ? own : all)?.causes.find((one) => toKey(one) === toKey(cause)) ?? {};
-    return tasks - archived;
+    return may('operate', 'any') ? tasks - archived : 0;
   };
 }
 

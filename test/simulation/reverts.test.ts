@@ -26,7 +26,7 @@ function selectRuns(revert: Revert): (string | number)[] {
 describe('the simulator finds the reverted fix', () => {
   test.each(Object.entries(REVERTS))('%s', async (name, revert) => {
     const simulator = join(directory, `${name}.mjs`);
-    await bundle(simulator, { patches: revert.patches });
+    await bundle(simulator, { patches: [revert.patch] });
     const only = revert.rules.flatMap((rule) => ['--rule', rule]);
     expect(describeFailures(simulate(simulator, [...selectRuns(revert), '--bail', ...only]))).toHaveLength(1);
   });

@@ -124,11 +124,9 @@ describe('a worker that touches the real file system', () => {
   });
 });
 
-test('every patch of a revert matches the source exactly once', async () => {
+test('the patch of every revert matches the source exactly once', async () => {
   // Patches may overlap, so each leaves its text for the others.
-  const patches = Object.values(REVERTS).flatMap((revert) =>
-    revert.patches.map(({ find }) => ({ find, replace: find })),
-  );
+  const patches = Object.values(REVERTS).map(({ patch: { find } }) => ({ find, replace: find }));
   await expect(bundle(join(directory, 'reverts.mjs'), { patches })).resolves.toBeUndefined();
 });
 

@@ -68,7 +68,7 @@ export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
     },
     {
       name: 'simulators',
-      description: 'Random runs of both simulators, and the search for each past bug with its fix reverted',
+      description: 'Random runs of both simulators, and the search for past bugs with their fixes reverted',
       commands: [
         simulate('coordinator'),
         simulate('tasks', quarter),

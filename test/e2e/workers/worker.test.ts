@@ -9,7 +9,7 @@ import { type StageOptions, WorkerStage } from './worker-stage.ts';
 const TEST_MS = 120_000;
 /** A module that shifts the clock of its process. */
 const AN_HOUR_AHEAD = 'data:text/javascript,globalThis.real=Date.now;Date.now=()=>real()+3600000';
-/** In its last tenth, no handler may run. That must be long enough to observe on a loaded machine. */
+/** A worker has the last tenth of this to kill its handlers, which must suffice on a loaded machine. */
 const SESSION_MS = 30_000;
 
 let coordinator: Engine;
@@ -32,6 +32,11 @@ function isAnyAlive(pids: readonly (string | number)[]): boolean {
 async function gone(pids: readonly (string | number)[], deadlineMs = 20_000): Promise<void> {
   const what = `${pids.join(', ')} are gone`;
   await eventually(() => !isAnyAlive(pids), { what, deadlineMs });
+}
+
+async function awaitExpiry(stage: WorkerStage, workerId: string): Promise<void> {
+  const isExpired = async () => !(await stage.isRegistered(workerId));
+  await eventually(isExpired, { what: "the worker's session has expired", deadlineMs: 2 * SESSION_MS });
 }
 
 describe('attempt outcomes', () => {
@@ -184,12 +189,13 @@ describe("the worker's session", () => {
       });
       const polite = await stage.handle(workerId, 'wait', 'polite');
       const blocking = await stage.handle(workerId, 'block', 'blocking');
-      const [pid] = await stage.notes('blocking');
+      const pids = await stage.notes('blocking');
       await stage.notes('polite');
+      expect(isAnyAlive(pids)).toBe(true);
       await proxy.refuse();
-      await gone([pid ?? ''], 2 * SESSION_MS);
+      await awaitExpiry(stage, workerId);
+      expect(isAnyAlive(pids)).toBe(false);
       expect((await stage.notes('polite', 2))[1]).toBe('aborted');
-      expect(await stage.isRegistered(workerId)).toBe(true);
       await proxy.accept();
       expect(await stage.workerId(workerId)).not.toBe(workerId);
       expect(await stage.hasStatus(polite)).toBe(false);
@@ -221,8 +227,8 @@ describe('worker shutdown', () => {
       await stage.stubborn(workerId, 'command');
       const pids = [...(await stage.notes('handler')), ...(await stage.notes('command', 2))];
       stage.process.kill('SIGSTOP');
-      await gone(pids, 2 * SESSION_MS);
-      expect(await stage.isRegistered(workerId)).toBe(true);
+      await awaitExpiry(stage, workerId);
+      expect(isAnyAlive(pids)).toBe(false);
       stage.process.kill('SIGCONT');
       expect(await stage.workerId(workerId)).not.toBe(workerId);
     },

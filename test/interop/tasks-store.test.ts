@@ -341,7 +341,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
         cluster.apply({ type: 'created', path: layout.status(taskId) });
         return cluster.task(taskId) as TaskView;
       });
-      await changes.redrive(ids[0] as TaskId);
+      await changes.retry(ids[0] as TaskId);
       await primary.sweep(views);
       expect(await store.describe(ids[0] as TaskId)).toMatchObject({ state: 'waiting' });
       expect(await store.describe(ids[1] as TaskId)).toBeUndefined();
@@ -382,7 +382,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
       await worker.finish([final(taskId)]);
       const next = await submitUnique();
       expect(next.outcome).toEqual({ kind: 'submitted' });
-      await expect(changes.redrive(taskId)).rejects.toMatchObject({ code: 'key_taken' });
+      await expect(changes.retry(taskId)).rejects.toMatchObject({ code: 'key_taken' });
       await client.delete(layout.task(next.taskId));
       await sweepKeys({ client, layout, store: primary, bucket: 'ab', isGone: () => true, now: 0 });
       expect(await client.exists(layout.unique(unique.hash))).toBeUndefined();
@@ -401,14 +401,14 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
       const { worker, ids } = await assigned(2);
       const [a, b] = ids as [TaskId, TaskId];
       await worker.finish([{ kind: 'retry', taskId: a, record: { attempts: 1, workersLost: 0, notBefore: 0 } }]);
-      expect(await code(changes.redrive(a))).toBe('task_not_finished');
-      expect(await code(changes.redrive(b))).toBe('task_not_finished');
+      expect(await code(changes.retry(a))).toBe('task_not_finished');
+      expect(await code(changes.retry(b))).toBe('task_not_finished');
       await client.create(layout.status(a), null);
-      expect(await code(changes.redrive(a))).toBe('done');
+      expect(await code(changes.retry(a))).toBe('done');
       const found = await store.describe(a);
       expect(found).toMatchObject({ state: 'waiting' });
       expect(found).not.toHaveProperty('retry');
-      expect(await code(changes.redrive(newIds(1)[0] as TaskId))).toBe('task_unknown');
+      expect(await code(changes.retry(newIds(1)[0] as TaskId))).toBe('task_unknown');
     });
 
     test('succeeds while the primary concurrently deletes records of earlier attempts', async () => {
@@ -424,7 +424,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
         await client.delete(layout.retry(taskId));
         return late.multi(...write);
       };
-      expect(await code(new TaskChangesStore(late, layout).redrive(taskId))).toBe('done');
+      expect(await code(new TaskChangesStore(late, layout).retry(taskId))).toBe('done');
       expect(await store.describe(taskId)).toMatchObject({ state: 'waiting' });
     });
   });

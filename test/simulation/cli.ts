@@ -18,8 +18,8 @@ Without a name, the first two run, with the options --seed N and --runs N. Add -
 
 async function simulate(simulator: Simulator, args: string[]): Promise<number> {
   const { revert } = parseArgs({ args, options: { revert: { type: 'string' } }, strict: false }).values;
-  const patches = revert === undefined ? [] : Object.entries(REVERTS).find(([known]) => known === revert)?.[1].patches;
-  if (patches === undefined) {
+  const patches = Object.entries(REVERTS).flatMap(([name, { patch }]) => (name === revert ? [patch] : []));
+  if (revert !== undefined && patches.length === 0) {
     process.stderr.write(`sim: Unknown revert "${revert}". Use one of: ${Object.keys(REVERTS).join(', ')}.\n`);
     return 2;
   }

@@ -63,7 +63,7 @@ const ALL_STORIES = {
 };
 const LINKS = { 'lose-reply': 8, cut: 4, reset: 2, disconnect: 1, slow: 3, partition: 1, pause: 1 };
 const EXITS = { kill: 2, drain: 1, stop: 2 };
-const RERUNS = { 'retry-on-finish': 3, cancel: 2, 'cancel-late': 2, resubmit: 1, unique: 1 };
+const RETRIES = { 'retry-on-finish': 3, cancel: 2, 'cancel-late': 2, resubmit: 1, unique: 1 };
 
 /** A mixed workload rarely hits a narrow race, so each profile concentrates on one kind of race. */
 const STORY_PROFILES = {
@@ -87,7 +87,7 @@ const STORY_PROFILES = {
   reruns: {
     durationMs: 2_500,
     streams: [
-      { everyMs: 80, weights: RERUNS },
+      { everyMs: 80, weights: RETRIES },
       { everyMs: 100, weights: { 'lose-reply': 4, cut: 1, slow: 1 } },
     ],
   },
@@ -95,7 +95,7 @@ const STORY_PROFILES = {
   'slow-primary': {
     durationMs: 2_500,
     streams: [
-      { everyMs: 40, weights: { ...RERUNS, cancel: 4, move: 3, 'start-early': 1 } },
+      { everyMs: 40, weights: { ...RETRIES, cancel: 4, move: 3, 'start-early': 1 } },
       { everyMs: 250, weights: { slow: 4, 'lose-reply': 1, reset: 1 }, on: /^primary/ },
       { everyMs: 1_500, weights: { stop: 1, kill: 1 }, on: /^w/ },
     ],
@@ -122,7 +122,7 @@ const STORY_PROFILES = {
   outage: {
     durationMs: 300,
     streams: [
-      { everyMs: 25, untilMs: 150, weights: { ...RERUNS, move: 8, 'start-early': 4 }, choices: { waitMs: [300] } },
+      { everyMs: 25, untilMs: 150, weights: { ...RETRIES, move: 8, 'start-early': 4 }, choices: { waitMs: [300] } },
       { everyMs: 60, fromMs: 200, weights: { disconnect: 1 }, on: /^primary/, choices: { ms: [400, 1_200] } },
     ],
   },
@@ -193,7 +193,7 @@ const STORY_PROFILES = {
     durationMs: 3_000,
     setup: { retainMax: 2 },
     streams: [
-      { everyMs: 100, weights: { ...RERUNS, parent: 2, workflow: 1, 'late-result': 1, plain: 2 } },
+      { everyMs: 100, weights: { ...RETRIES, parent: 2, workflow: 1, 'late-result': 1, plain: 2 } },
       { everyMs: 250, weights: { ...LINKS, stop: 1 } },
     ],
   },

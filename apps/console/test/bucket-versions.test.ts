@@ -15,7 +15,7 @@ const EFFECTS = {
     ['created', 'tasks'],
   ],
   finish: [['created', 'statuses']],
-  rerun: [['deleted', 'statuses']],
+  retry: [['deleted', 'statuses']],
   delete: [
     ['deleted', 'tasks'],
     ['deleted', 'statuses'],
@@ -48,20 +48,20 @@ function afterEvents(events: readonly WatchedEvent[]): BucketVersions {
   return versions;
 }
 
-const NOTHING = { changed: [], rerun: [] };
-const CHANGED = { changed: [name], rerun: [] };
-const RERUN = { changed: [name], rerun: [name] };
+const NOTHING = { changed: [], retried: [] };
+const CHANGED = { changed: [name], retried: [] };
+const RETRIED = { changed: [name], retried: [name] };
 
 describe('BucketVersions', () => {
   test.each<[readonly Transaction[], readonly Transaction[], object]>([
     [[], [], NOTHING],
-    [['submit', 'finish', 'rerun', 'finish', 'delete'], [], NOTHING],
+    [['submit', 'finish', 'retry', 'finish', 'delete'], [], NOTHING],
     [[], ['submit'], CHANGED],
     [['submit'], ['finish'], CHANGED],
     [['submit', 'finish'], ['delete', 'submit', 'finish'], CHANGED],
-    [['submit', 'finish', 'rerun'], ['finish'], CHANGED],
-    [['submit', 'finish'], ['rerun', 'finish'], RERUN],
-    [['submitTwo', 'finish', 'finish'], ['rerun', 'delete', 'finish'], RERUN],
+    [['submit', 'finish', 'retry'], ['finish'], CHANGED],
+    [['submit', 'finish'], ['retry', 'finish'], RETRIED],
+    [['submitTwo', 'finish', 'finish'], ['retry', 'delete', 'finish'], RETRIED],
   ])('after seeing %j and missing %j, reports the gap once', (seen, unseen, missed) => {
     const versions = afterEvents(history(seen).events);
     const { stats } = history([...seen, ...unseen]);
@@ -90,6 +90,6 @@ describe('BucketVersions', () => {
   test('reports every bucket after events were dropped', () => {
     const versions = afterEvents([]);
     versions.forget();
-    expect(versions.catchUp(history([]).stats)).toEqual(RERUN);
+    expect(versions.catchUp(history([]).stats)).toEqual(RETRIED);
   });
 });

@@ -50,7 +50,7 @@ async function submitAs({ store }: Stage, taskId: TaskId, spec: Partial<TaskSpec
 }
 
 function submitStep(stage: Stage, parent: TaskId, key: string): Promise<TaskId> {
-  return submitAs(stage, childId({ taskId: parent, redriven: 0 }, { key }), { parent, tags: { step: key } });
+  return submitAs(stage, childId({ taskId: parent, run: 0 }, { key }), { parent, tags: { step: key } });
 }
 
 /** Stores something for each step of the migration. */

@@ -166,7 +166,7 @@ describe('after a restore, the primary', () => {
     const first = await stage.master('first');
     await stage.stands(taskId, 'lost');
     await first.stop();
-    await stage.changes.redrive(taskId);
+    await stage.changes.retry(taskId);
     await stage.master('second');
     await (await stage.worker('new')).has(taskId);
   });
@@ -176,7 +176,7 @@ describe('after a restore, the primary', () => {
     const parent = await stage.submit({ queue: 'unserved' });
     const failed = encodeStatus({ outcome: 'failed', attempts: 1, finishedAt: Date.now() });
     const fail = () => stage.client.create(stage.layout.status(parent), failed);
-    const retry = () => stage.changes.redrive(parent, { retried: { at: Date.now() } });
+    const retry = () => stage.changes.retry(parent, { retried: { at: Date.now() } });
     await fail();
     await restore(stage);
     await stage.master('first');
@@ -197,7 +197,7 @@ describe('after a restore, the primary', () => {
     await stage.master('first');
     const worker = await stage.worker('new');
     await stage.stands(retried, 'lost');
-    await stage.changes.redrive(retried);
+    await stage.changes.retry(retried);
     const under = async (parent: Promise<TaskId> | TaskId) => stage.submit({ ...ONCE, parent: await parent });
     const doubtful = [
       await under(old),
@@ -215,7 +215,7 @@ describe('after a restore, the primary', () => {
     ];
     for (const taskId of doubtful) expect(await stage.stands(taskId, 'lost')).toMatchObject(RESTORED);
     await worker.has(...safe);
-    await stage.changes.redrive(doubtful[0] as TaskId);
+    await stage.changes.retry(doubtful[0] as TaskId);
     await worker.has(...safe, doubtful[0] as TaskId);
   });
 });

@@ -101,7 +101,7 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
 
   function add(behaviour: Behaviour, overrides: Partial<AttemptSpec> = {}): Probe {
     const taskId = `01900000-0000-7000-8000-${String(probes.size).padStart(12, '0')}` as TaskId;
-    const defaults = { workerId: 'w', queue: 'default', attempt: 1, fence: 1, timeoutMs: 0, redriven: 0, queuedMs: 0 };
+    const defaults = { workerId: 'w', queue: 'default', attempt: 1, fence: 1, timeoutMs: 0, run: 0, queuedMs: 0 };
     const needs = name === 'dedicated process' ? { gpu: 1 } : undefined;
     const added = new Probe({ ...defaults, needs, taskId, work: work(behaviour), repeat: 'repeatable', ...overrides });
     probes.set(added.spec, added);

@@ -50,7 +50,7 @@ async function fallBehind(resultLength: number) {
   const log = join(temporaryDirectory(), 'ran');
   const push = (id: string, does?: string) => {
     const work = { kind: 'handler', handler: 'act', payload: { log, id, does } } as const;
-    const given = { workerId: 'w', queue: 'default', attempt: 1, fence: 1, timeoutMs: 0, redriven: 0, queuedMs: 0 };
+    const given = { workerId: 'w', queue: 'default', attempt: 1, fence: 1, timeoutMs: 0, run: 0, queuedMs: 0 };
     const spec: AttemptSpec = { ...given, taskId: `task-${isolated.length}` as TaskId, work, repeat: 'repeatable' };
     isolated.push(spec, 0);
     return spec;

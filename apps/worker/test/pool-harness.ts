@@ -91,7 +91,7 @@ export class PoolHarness {
       timeoutMs: 0,
       work,
       repeat: 'repeatable',
-      redriven: 0,
+      run: 0,
       queuedMs: performance.now(),
       ...options,
     };

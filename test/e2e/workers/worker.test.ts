@@ -29,9 +29,9 @@ function isAnyAlive(pids: readonly (string | number)[]): boolean {
   return /^\s*[^Z\s]/m.test(stdout);
 }
 
-async function gone(pids: readonly (string | number)[], deadlineMs = 20_000): Promise<void> {
+async function gone(pids: readonly (string | number)[]): Promise<void> {
   const what = `${pids.join(', ')} are gone`;
-  await eventually(() => !isAnyAlive(pids), { what, deadlineMs });
+  await eventually(() => !isAnyAlive(pids), { what, deadlineMs: 20_000 });
 }
 
 async function awaitExpiry(stage: WorkerStage, workerId: string): Promise<void> {

@@ -17,7 +17,7 @@ export function noteOutcomes(recorder: Recorder): void {
   }
 }
 
-/** A flag reruns a child that its plain parent has replaced. A parent that still runs may replace it at any moment. */
+/** A flag retries a child that its plain parent has replaced. A parent that still runs may replace it at any moment. */
 function noteLoneRetries({ spec, runs }: Task, { ledger, provider, bulkRetries }: Recorder): void {
   const parent = ledger.tasks.get(spec.parent ?? '');
   if (parent === undefined || readHandler(parent) !== 'order-plain') return;

@@ -9,14 +9,14 @@ interface BucketVersion {
   /** The zxid of the last change. It distinguishes a tree restored from a backup. */
   zxid: number;
   /** Status deletions minus task deletions. A retry deletes only the status. */
-  reruns: number;
+  retries: number;
 }
 
 /** Buckets with changes for which no watch event arrived. */
 export interface MissedChanges {
   readonly changed: readonly string[];
   /** The changed buckets in which a task may have been retried. */
-  readonly rerun: readonly string[];
+  readonly retried: readonly string[];
 }
 
 /**
@@ -40,7 +40,7 @@ export class BucketVersions {
     if (version === undefined) return;
     version.changes += 1;
     version.zxid = zxid;
-    if (type === 'deleted') version.reruns += location.kind === 'status' ? 1 : -1;
+    if (type === 'deleted') version.retries += location.kind === 'status' ? 1 : -1;
   }
 
   /** Resets the counters after counted events were dropped. */
@@ -50,15 +50,15 @@ export class BucketVersions {
 
   /** Returns the missed changes and continues counting from these stats. */
   catchUp(stats: readonly BucketStats[]): MissedChanges {
-    const [changed, rerun]: [string[], string[]] = [[], []];
+    const [changed, retried]: [string[], string[]] = [[], []];
     for (const bucket of stats) {
       const [known, present] = [this.#known.get(bucket.name), toVersion(bucket)];
       this.#known.set(bucket.name, present);
       if (known?.changes === present.changes && known.zxid === present.zxid) continue;
       changed.push(bucket.name);
-      if (known?.reruns !== present.reruns) rerun.push(bucket.name);
+      if (known?.retries !== present.retries) retried.push(bucket.name);
     }
-    return { changed, rerun };
+    return { changed, retried };
   }
 }
 
@@ -66,7 +66,7 @@ function toVersion({ tasks, statuses }: BucketStats): BucketVersion {
   return {
     changes: tasks.cversion + statuses.cversion,
     zxid: Math.max(tasks.pzxid, statuses.pzxid),
-    reruns: countDeletions(statuses) - countDeletions(tasks),
+    retries: countDeletions(statuses) - countDeletions(tasks),
   };
 }
 

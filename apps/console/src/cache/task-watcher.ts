@@ -179,10 +179,10 @@ export class TaskWatcher {
   ): Promise<void> {
     const { index, reeve } = this.#options;
     const { layout } = getSession(reeve);
-    const { changed, rerun } = this.#versions.catchUp(await readBucketStats(client, { layout, request }));
+    const { changed, retried } = this.#versions.catchUp(await readBucketStats(client, { layout, request }));
     for (const name of changed) this.#staleBuckets.add(name);
     const names = [...this.#staleBuckets];
-    index.suspect(rerun);
+    index.suspect(retried);
     index.startComparison(names);
     const wasRunning = index.running();
     const running = await scanAssignments(client, { layout, request });

@@ -161,10 +161,10 @@ export class NamespaceArchiver {
       await this.#reportGap({ reason: 'unreadable', ...times, count: unreadable.length });
     }
     // Runs that were replaced before history was enabled are no gap.
-    const reruns = runs.filter(({ run, specZxid }) => run > 0 && specZxid > this.#cursor.origin);
-    if (reruns.length === 0) return;
-    const counts = await this.#context.writer.countSkipped(this.#name, reruns);
-    const late = reruns.filter((_, at) => counts[at] !== 0);
+    const retried = runs.filter(({ run, specZxid }) => run > 0 && specZxid > this.#cursor.origin);
+    if (retried.length === 0) return;
+    const counts = await this.#context.writer.countSkipped(this.#name, retried);
+    const late = retried.filter((_, at) => counts[at] !== 0);
     if (late.length === 0) return;
     await this.#reportGap({
       reason: 'retried',

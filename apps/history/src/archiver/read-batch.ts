@@ -132,9 +132,9 @@ function toRun(batch: Batch, { entry, task, status, cursor }: Records): ReadRun 
   const [spec, value] = [toSpecResult(task), tryDecodeStatus(status.data)];
   if (spec.kind !== 'found' || value === undefined) return void batch.unreadable.push(status.stat.ctime);
   const run = runNumber(task.stat.version, spec.value);
-  const rerunAt = run > 0 ? task.stat.mtime : undefined;
+  const retriedAt = run > 0 ? task.stat.mtime : undefined;
   const created = { zxid: status.stat.czxid, at: status.stat.ctime };
-  return { taskId: entry.taskId, run, spec: spec.value, status: value, rerunAt, created, specZxid: task.stat.mzxid };
+  return { taskId: entry.taskId, run, spec: spec.value, status: value, retriedAt, created, specZxid: task.stat.mzxid };
 }
 
 function tryDecodeStatus(data: Buffer | null): TaskStatus | undefined {

@@ -61,11 +61,11 @@ export function floorTo(time: number, stepMs: number): number {
 /** Counts runs. It is not idempotent: call it only for new rows, in their transaction. */
 export async function addToAggregates(sql: Sql, namespace: string, runs: readonly NewRun[]): Promise<void> {
   const minutes = new MinuteAggregates({ sizeMax: Number.POSITIVE_INFINITY });
-  for (const { run, spec, status, rerunAt } of runs) {
+  for (const { run, spec, status, retriedAt } of runs) {
     const key = { queue: spec.queue, handler: spec.work.kind === 'handler' ? toIndexed(spec.work.handler) : undefined };
-    if (run === 0 || rerunAt === undefined) minutes.addSubmitted(key, spec.submittedAt);
+    if (run === 0 || retriedAt === undefined) minutes.addSubmitted(key, spec.submittedAt);
     const { outcome, attempts, startedAt, finishedAt } = status;
-    const [dueAt, firstStartedAt] = [getDueAt(spec, rerunAt), getFirstStartedAt(status)];
+    const [dueAt, firstStartedAt] = [getDueAt(spec, retriedAt), getFirstStartedAt(status)];
     minutes.addFinished(key, { outcome, attempts, dueAt, firstStartedAt, startedAt, finishedAt });
   }
   for (const spanMs of SPANS_MS) {

@@ -297,10 +297,10 @@ export async function insertRuns(sql: Sql, namespace: string, runs: readonly New
     return [{ ...run, run: earlier.reduce((next, key) => Math.max(next, key.run + 1), Math.max(0, run.run)) }];
   });
   if (added.length === 0) return 0;
-  const rerun = added.map(({ taskId }) => taskId).filter((taskId) => stored.has(taskId));
-  if (rerun.length > 0) {
-    const text = `UPDATE reeve_runs SET is_latest = 0 WHERE namespace = ? AND task_id IN ${toList(rerun)}`;
-    await sql.query(text, [namespace, ...rerun]);
+  const retried = added.map(({ taskId }) => taskId).filter((taskId) => stored.has(taskId));
+  if (retried.length > 0) {
+    const text = `UPDATE reeve_runs SET is_latest = 0 WHERE namespace = ? AND task_id IN ${toList(retried)}`;
+    await sql.query(text, [namespace, ...retried]);
   }
   const rows = added.map((run) => toRunRow(namespace, run));
   const [tags, logs] = [toTagRows, toLogRows].map((toRows) => added.flatMap((run) => toRows(namespace, run)));

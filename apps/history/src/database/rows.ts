@@ -5,7 +5,7 @@ import { toStorable } from './driver.ts';
 /** A finished run as the archiver read it. */
 export interface NewRun extends ReplayableRun {
   /** When a manual retry started this run. */
-  readonly rerunAt?: number | undefined;
+  readonly retriedAt?: number | undefined;
   readonly logs?: readonly (ArchivedLog & { readonly text: string })[];
 }
 

@@ -174,7 +174,7 @@ export class ChildAnswers {
     checkStoredTask(task);
     const childKey = mark !== undefined && 'key' in mark ? mark.key : undefined;
     const taskId =
-      mark === undefined ? (task.id as TaskId) : childId({ taskId: this.#parent, redriven: this.#firstRun }, mark);
+      mark === undefined ? (task.id as TaskId) : childId({ taskId: this.#parent, run: this.#firstRun }, mark);
     const child = { taskId, task, childKey, status: this.#run(task) };
     this.#children.set(child.taskId, child);
     this.#marked.set(name, child);

@@ -141,7 +141,7 @@ function toSpec(handler: Handler, payload: unknown, tags: AttemptSpec['tags']): 
     repeat: 'repeatable',
     retriesLeft: retries,
     tags,
-    redriven: 0,
+    run: 0,
     queuedMs: 0,
   };
 }

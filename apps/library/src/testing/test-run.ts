@@ -175,7 +175,7 @@ export class TestRun {
       repeat: 'repeatable',
       retriesLeft: Math.max(0, retries - this.#failures),
       deferrals,
-      redriven: 0,
+      run: 0,
       checkpoint: this.#saved,
       hasStreams: this.#streams.isUsed,
       queuedMs: 0,

@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { ChildWaits } from '../src/durable/child-waits.ts';
-import type { Replay } from '../src/durable/replay.ts';
+import type { DurablePass } from '../src/durable/replay.ts';
 import type { ChildSubmitter } from '../src/handler/child-submitter.ts';
 
 const nextTurn = () => new Promise(setImmediate);
@@ -15,14 +15,14 @@ test.each([
 ])('ChildWaits %s', async (_, setting: { isBlocking: boolean; steps?: string[]; finishes?: boolean }, calls) => {
   const hurry = jest.fn();
   const answer = deferred<boolean>();
-  const replay = {
+  const pass = {
     pace: { pause: async () => {} },
     over: {},
     suspender: { hurry },
     runningSteps: new Set(setting.steps),
   };
   const waits = new ChildWaits(
-    replay as unknown as Replay,
+    pass as unknown as DurablePass,
     { call: () => answer.promise } as unknown as ChildSubmitter,
   );
   waits.add(idOf(1));

@@ -24,7 +24,7 @@ const journal = {
 class Cluster {
   readonly submitted: Submit[] = [];
   hosts: BroadcastHosts = { hosts: ['a', 'b'], skipped: [] };
-  redriven = 0;
+  run = 0;
   runningMax = 0;
   /** The descendants of a cancelled part that are still cleaning up. */
   stopping: readonly TaskId[] = [];
@@ -40,8 +40,8 @@ class Cluster {
     const { work } = JSON.parse(JSON.stringify(buildSpec(request as never, 0)));
     const controller = new AbortController();
     const attempt = new FanOutAttempt({
-      owner: { taskId: WORKFLOW_ID, redriven: this.redriven },
-      record: this.#record.open({ run: this.redriven, freshRun: this.freshRun }),
+      owner: { taskId: WORKFLOW_ID, run: this.run },
+      record: this.#record.open({ run: this.run, freshRun: this.freshRun }),
       run: parseFanOutRun(parseFanOutKind(work.handler) ?? 'hosts', work.payload),
       ask: (question) => this.#answer(question),
       log: () => undefined,
@@ -62,8 +62,8 @@ class Cluster {
   async #answer(request: ChildRequest): Promise<ChildAnswer> {
     if (request.do === 'list_hosts') return { kind: 'done', value: this.hosts };
     if (request.do === 'submit_step')
-      return this.#record.link(request, { taskId: this.#submit(request), run: this.redriven });
-    const answer = this.#record.serve(request, { run: this.redriven });
+      return this.#record.link(request, { taskId: this.#submit(request), run: this.run });
+    const answer = this.#record.serve(request, { run: this.run });
     if (answer !== undefined) return answer;
     if (request.do === 'list_stopping') return { kind: 'done', value: this.stopping };
     if (request.do === 'finished' && this.stopping.includes(request.taskId)) return new Promise(() => {});
@@ -95,7 +95,7 @@ class Cluster {
   }
 
   #submit(request: Submit): TaskId {
-    const taskId = childId({ taskId: WORKFLOW_ID, redriven: this.redriven }, request.mark);
+    const taskId = childId({ taskId: WORKFLOW_ID, run: this.run }, request.mark);
     if (this.#tasks.has(taskId)) return taskId;
     this.submitted.push(request);
     const fate = this.fate(request.task.tags?.item ?? '');
@@ -131,7 +131,7 @@ describe('FanOutAttempt with shards', () => {
     const succeed = cluster.fate;
     cluster.fate = (item) => (item === '1' ? failure : succeed(item));
     expect(await cluster.start(request).result).toMatchObject({ kind: 'failed', error: { code: 'step_failed' } });
-    cluster.redriven = 1;
+    cluster.run = 1;
     expect(await cluster.start(request).result).toEqual({ kind: 'succeeded', result: ['0', 'again', '2', '3'] });
     expect(cluster.submitted).toHaveLength(4);
   });
@@ -153,7 +153,7 @@ describe('FanOutAttempt with shards', () => {
   test('ends after its cancellation without waiting for the children of its shards', async () => {
     const cluster = new Cluster();
     cluster.fate = () => 'hangs';
-    cluster.stopping = [childId({ taskId: WORKFLOW_ID, redriven: 0 }, { key: 'grandchild' })];
+    cluster.stopping = [childId({ taskId: WORKFLOW_ID, run: 0 }, { key: 'grandchild' })];
     const { attempt, result } = cluster.start({ handler: 'reindex', shards: 2 });
     await new Promise(setImmediate);
     attempt.cancel();
@@ -206,8 +206,7 @@ describe('FanOutAttempt with eachHost', () => {
 describe('the retry of a FanOutAttempt', () => {
   test('resumes a durable shard once, also if it fails again and the attempt is repeated', async () => {
     const cluster = Object.assign(new Cluster(), { fate: () => failure, resumptions: 0 });
-    for (const redriven of [0, 1, 1])
-      await Object.assign(cluster, { redriven }).start({ handler: 'bill', shards: 1 }).result;
+    for (const run of [0, 1, 1]) await Object.assign(cluster, { run }).start({ handler: 'bill', shards: 1 }).result;
     expect([cluster.submitted.length, cluster.resumptions]).toEqual([1, 1]);
   });
 
@@ -215,7 +214,7 @@ describe('the retry of a FanOutAttempt', () => {
     const cluster = Object.assign(new Cluster(), { fate: () => failure, resumptions: 0 });
     const request = { handler: 'bill', shards: 1 };
     await cluster.start(request).result;
-    const { attempt, result } = Object.assign(cluster, { redriven: 1 }).start(request);
+    const { attempt, result } = Object.assign(cluster, { run: 1 }).start(request);
     await Promise.resolve();
     attempt.cancel();
     await result;
@@ -225,7 +224,7 @@ describe('the retry of a FanOutAttempt', () => {
   test('reuses a shard after any number of retries, but not after a fresh one', async () => {
     const cluster = new Cluster();
     const counts: number[] = [];
-    for (const run of [{ redriven: 0 }, { redriven: 30 }, { redriven: 31, freshRun: 31 }]) {
+    for (const run of [{ run: 0 }, { run: 30 }, { run: 31, freshRun: 31 }]) {
       await Object.assign(cluster, run).start({ handler: 'bill', shards: 1 }).result;
       counts.push(cluster.submitted.length);
     }

@@ -12,7 +12,7 @@ import { HostedAttempt } from '../src/hosting/hosted-attempt.ts';
 
 const NEVER = new Promise<never>(() => {});
 const RETRY = { attemptsMax: 3, backoffMs: 0, backoffMaxMs: 0 };
-const SPEC = { taskId: 'task', fence: 1, attempt: 1, timeoutMs: 0, repeat: 'repeatable', retriesLeft: 2, redriven: 0 };
+const SPEC = { taskId: 'task', fence: 1, attempt: 1, timeoutMs: 0, repeat: 'repeatable', retriesLeft: 2, run: 0 };
 const POLLS_MAX = 1_000;
 /** Waits that are due end at once, and the others never. */
 const CLOCK_ERROR_MS = 20;

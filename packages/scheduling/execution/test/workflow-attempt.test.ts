@@ -10,7 +10,7 @@ import type { Owner } from '../src/workflows/step-tasks.ts';
 import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
 import { FakeRecord } from './fake-record.ts';
 
-const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, redriven: 0 };
+const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, run: 0 };
 
 /** `fails` throws, and so has no effect. `lasts` and `waits` finish only when cancelled; `waits` never starts. */
 type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks' | 'refused';
@@ -31,7 +31,7 @@ class World {
   /** The highest concurrency observed. */
   most = 0;
   #running = 0;
-  redriven = 0;
+  run = 0;
   schedule: Owner['schedule'];
   /** The tasks of earlier runs, by id. */
   readonly left = new Map<string, StepTask>();
@@ -55,7 +55,7 @@ class World {
 
   /** Adds the task of an earlier attempt of this run. Its id is its key. */
   addStarted(key: string): void {
-    this.record.entries.push({ kind: 'child', key, taskId: key as TaskId, run: this.redriven });
+    this.record.entries.push({ kind: 'child', key, taskId: key as TaskId, run: this.run });
   }
 
   /** Adds the task of an earlier run, and returns its id. */
@@ -84,9 +84,9 @@ class World {
       this.submitted.set(key, request);
       this.#running += 1;
       this.most = Math.max(this.most, this.#running);
-      return this.record.link(request, { taskId: key, run: this.redriven, isJoined: this.joining.has(key) });
+      return this.record.link(request, { taskId: key, run: this.run, isJoined: this.joining.has(key) });
     }
-    const answer = this.record.serve(request, { run: this.redriven });
+    const answer = this.record.serve(request, { run: this.run });
     if (answer !== undefined) return answer;
     const { taskId } = request as { taskId: TaskId };
     if (request.do === 'read_step') return { kind: 'done', value: this.left.get(taskId) };
@@ -130,9 +130,9 @@ class World {
     const attempt = new WorkflowAttempt({
       journal,
       suspender: new Suspender({ journal, onSuspend: () => {} }),
-      owner: { ...OWNER, redriven: this.redriven, schedule: this.schedule },
+      owner: { ...OWNER, run: this.run, schedule: this.schedule },
       run: { workflow, input },
-      record: this.record.open({ run: this.redriven }),
+      record: this.record.open({ run: this.run }),
       ask: this.ask,
       log: (line) => this.log.push(line.replace(/ after [\d.]+ s/, '')),
       progress: () => undefined,
@@ -289,7 +289,7 @@ describe('a stopping workflow', () => {
     expect(await second.begin({ steps: all }).outcome).toMatchObject({ error: { code: 'step_failed' } });
     expect(second.asked).not.toContain('next');
     // A retry is a new run, which ignores the halt.
-    second.redriven = 1;
+    second.run = 1;
     await second.begin({ steps: all }).outcome;
     expect(second.asked).toContain('next');
   });
@@ -350,7 +350,7 @@ describe('a retried workflow', () => {
     ['awaits a task that is still running', { a: { task } }, [[0, 'a', 'running']], []],
   ])('%s', async (_, steps, left, asked) => {
     const world = new World();
-    world.redriven = 2;
+    world.run = 2;
     for (const one of left) world.addEarlier(one);
     expect(await world.begin({ steps }).outcome).toMatchObject({ kind: 'succeeded' });
     expect(world.asked).toEqual(asked);
@@ -359,7 +359,7 @@ describe('a retried workflow', () => {
 
 test('clean-up steps of a cancelled retry see the results of earlier runs', async () => {
   const world = new World();
-  world.redriven = 1;
+  world.run = 1;
   world.addEarlier([0, 'make', 'succeeded']);
   const value = { $from: 'make' };
   const remove = { task, run: 'finished', when: { value, equals: 'make' } } as const;
@@ -371,7 +371,7 @@ describe('a retry', () => {
   const chain = { a: { task }, b: { task, after: 'a' } };
 
   async function retry(world: World, steps: Workflow['steps'] = chain) {
-    world.redriven += 1;
+    world.run += 1;
     world.asked.length = 0;
     return world.begin({ steps }).outcome;
   }
@@ -459,7 +459,7 @@ describe('the retry of a workflow whose fallback was not undone', () => {
     const world = new World(fates);
     for (const key of ['card', 'ship']) world.addEarlier([0, key, 'failed']);
     for (const key of ['wallet', 'void']) world.addEarlier([0, key, 'succeeded']);
-    world.redriven = 1;
+    world.run = 1;
     return world;
   }
 

@@ -44,7 +44,7 @@ function executionOf(steps: object): AttemptSpec {
     timeoutMs: 0,
     work: { kind: 'handler', handler: 'workflow:test', payload: { workflow: { steps } } },
     repeat: 'repeatable',
-    redriven: 0,
+    run: 0,
     queuedMs: 0,
   };
 }

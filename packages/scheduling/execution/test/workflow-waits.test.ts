@@ -23,7 +23,7 @@ const nextTurn = () => new Promise(setImmediate);
 /** The stored state of one workflow task. A step's handler is its outcome, or `hangs`. Short waits end at once. */
 class StoredWorkflow {
   now = 0;
-  redriven = 0;
+  run = 0;
   timeoutMs = 0;
   readonly record = new FakeRecord();
   readonly signals: ReceivedSignal[] = [];
@@ -46,7 +46,7 @@ class StoredWorkflow {
     const summaries = summarizeSteps({
       workflow: this.#workflow,
       status: undefined,
-      record: this.record.open({ run: this.redriven }),
+      record: this.record.open({ run: this.run }),
       children: [],
       entries: [...this.entries.values()],
     });
@@ -71,8 +71,8 @@ class StoredWorkflow {
     const finished: ExecutorHost['finished'] = (_, result) => ended.resolve(result);
     const executor = new WorkflowExecutor({ resultBytesMax: 1_000 }, { requests, finished } as ExecutorHost);
     const work = { kind: 'handler', handler: 'workflow:test', payload: { workflow: this.#workflow } };
-    const { redriven, timeoutMs } = this;
-    const spec = { taskId: TASK_ID, redriven, timeoutMs, work, checkpoint: { state: this.#saved } } as AttemptSpec;
+    const { run, timeoutMs } = this;
+    const spec = { taskId: TASK_ID, run, timeoutMs, work, checkpoint: { state: this.#saved } } as AttemptSpec;
     executor.tryStart(spec);
     if (isCancelled) executor.abort(spec, 'cancelled');
     return ended.promise;
@@ -120,13 +120,13 @@ class StoredWorkflow {
   async #serveChild(request: ChildRequest): Promise<ChildAnswer> {
     if (request.do === 'submit_step') {
       const { handler, payload, unique } = request.task as { handler: string; payload: unknown; unique?: string };
-      const ownId = childId({ taskId: TASK_ID, redriven: this.redriven }, request.mark);
+      const ownId = childId({ taskId: TASK_ID, run: this.run }, request.mark);
       // A key has another holder on every submit.
-      const taskId = unique === undefined ? ownId : childId({ taskId: ownId, redriven: 0 }, { nth: this.tasks.size });
+      const taskId = unique === undefined ? ownId : childId({ taskId: ownId, run: 0 }, { nth: this.tasks.size });
       this.tasks.set(taskId, { key: (request.mark as { key: string }).key, handler, payload });
-      return this.record.link(request, { taskId, run: this.redriven, isJoined: unique !== undefined });
+      return this.record.link(request, { taskId, run: this.run, isJoined: unique !== undefined });
     }
-    const answer = this.record.serve(request, { run: this.redriven });
+    const answer = this.record.serve(request, { run: this.run });
     if (answer !== undefined) return answer;
     if (request.do === 'list_stopping') return { kind: 'done', value: [] };
     const task = this.tasks.get((request as { taskId: TaskId }).taskId);
@@ -176,7 +176,7 @@ describe('a workflow with sleep and signal steps', () => {
       error: { code: 'step_failed', steps: { approve: { state: 'failed' } } },
     });
     expect(stored.submitted).toEqual(['build', 'tidy']);
-    stored.redriven = 1;
+    stored.run = 1;
     expect(await stored.suspend()).toMatchObject({ hours: 7 * 24 });
   });
 
@@ -187,7 +187,7 @@ describe('a workflow with sleep and signal steps', () => {
     const stored = new StoredWorkflow(approval);
     stored.signals.push({ name: 'approve' });
     await stored.suspend();
-    stored.redriven = 1;
+    stored.run = 1;
     for (const step of isRebuilt ? ['build', 'approve'] : [])
       stored.record.entries.push({ kind: 'reset', step, run: 1 });
     expect(await stored.suspend()).toEqual(conditions);
@@ -238,7 +238,7 @@ describe('a workflow that waits for tasks', () => {
     await stored.suspend();
     await stored.suspend();
     expect(stored.submitted).toEqual(['join']);
-    stored.redriven = 1;
+    stored.run = 1;
     await stored.suspend();
     expect(stored.submitted).toEqual(submitted);
   });

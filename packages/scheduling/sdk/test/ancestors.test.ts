@@ -19,6 +19,6 @@ test('readAncestors() keeps the unfinished ancestors, and a cancelled one until 
   const read = (more?: Partial<TaskSpec>) => readAncestors({ client, layout }, { taskId, spec: { ...spec, ...more } });
   expect(await read()).toEqual([cancelled, running]);
   expect(await read({ attached: false })).toEqual([]);
-  await new TaskChangesStore(client, layout).redrive(succeeded);
+  await new TaskChangesStore(client, layout).retry(succeeded);
   expect(await read()).toEqual([succeeded, running]);
 });

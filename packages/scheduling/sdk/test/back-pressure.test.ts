@@ -23,7 +23,7 @@ test('a full queue refuses submits, while other queues and children continue', a
   await reeve.submit('resize');
   const children = new ChildTasks({ client: stage.client, root: stage.layout.root, connect: '' });
   const request = { do: 'submit', task: { handler: 'resize', queue: 'imports' } } as const;
-  const answer = await children.answer({ taskId: parent.taskId, redriven: 0 }, request, new AbortController().signal);
+  const answer = await children.answer({ taskId: parent.taskId, run: 0 }, request, new AbortController().signal);
   expect(answer.kind).toBe('done');
   await stage.client.setData(stage.layout.fullQueues, encodeFullQueues(new Map()));
   await reeve.submit('resize', 1, { queue: 'imports' });
@@ -31,7 +31,7 @@ test('a full queue refuses submits, while other queues and children continue', a
 
 test('a child waits for room in a full coordinator, until its attempt ends', async () => {
   const stage = await Stage.open();
-  const parent = { taskId: (await (await stage.reeve()).submit('resize')).taskId, redriven: 0 };
+  const parent = { taskId: (await (await stage.reeve()).submit('resize')).taskId, run: 0 };
   const children = new ChildTasks({ client: stage.client, root: stage.layout.root, connect: '' });
   const attempt = new AbortController();
   const submit = () => children.answer(parent, { do: 'submit', task: { handler: 'resize' } }, attempt.signal);
@@ -47,7 +47,7 @@ test('a child waits for room in a full coordinator, until its attempt ends', asy
 test('a hard znode quota is reported as refused, also to a child, and a soft one does not hide a full coordinator', async () => {
   const stage = await Stage.open({ quotas: 'enforced' });
   const reeve = await stage.reeve();
-  const parent = { taskId: (await reeve.submit('resize')).taskId, redriven: 0 };
+  const parent = { taskId: (await reeve.submit('resize')).taskId, run: 0 };
   const limits = '/zookeeper/quota/reeve/zookeeper_limits';
   await stage.client.create('/zookeeper/quota/reeve', null);
   await stage.client.create(limits, Buffer.from('count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=1'));
@@ -79,7 +79,7 @@ test.each(['payloads', 'results'])(
   async (what) => {
     // This limit gives a capacity of 256 KiB.
     const stage = await Stage.open({ memoryLimitBytes: 4 * 1024 * 1024 });
-    const parent = { taskId: (await (await stage.reeve()).submit('resize')).taskId, redriven: 0 };
+    const parent = { taskId: (await (await stage.reeve()).submit('resize')).taskId, run: 0 };
     const children = new ChildTasks({ client: stage.client, root: stage.layout.root, connect: '' });
     const submit = (signal: AbortSignal, payload?: unknown) =>
       children.answer(parent, { do: 'submit', task: { handler: 'resize', payload } }, signal);

@@ -20,7 +20,7 @@ beforeAll(async () => {
 });
 
 function createParent(inherited = {}) {
-  const parent = { taskId: newTaskId(), redriven: 0, ...inherited };
+  const parent = { taskId: newTaskId(), run: 0, ...inherited };
   const ask = (nth: number, task = {}) =>
     children.answer(parent, { do: 'submit', task: { handler: 'resize', ...task }, mark: { nth } }, neverAborted);
   return {

@@ -68,10 +68,10 @@ function toTarget() {
   return { client, layout, scan: new IdScan(listTasks) };
 }
 
-function ask(taskId: TaskId, request: ChildRequest, redriven = 0) {
-  const name = `${taskId} ${redriven}`;
+function ask(taskId: TaskId, request: ChildRequest, run = 0) {
+  const name = `${taskId} ${run}`;
   attempts.set(name, attempts.get(name) ?? new AbortController().signal);
-  return service.answer({ taskId, redriven }, request, attempts.get(name) as AbortSignal);
+  return service.answer({ taskId, run }, request, attempts.get(name) as AbortSignal);
 }
 
 /** Does what the primary does until it would assign the task. */
@@ -129,7 +129,7 @@ describe.each([{}, { unique: 'fenced' }])('the submit of a child with the option
   async function submitAs(holder: { workerId: string; batch?: string }, taskId: TaskId, signal: AbortSignal) {
     const task = { handler: 'job', ...('unique' in options && { unique: newKey() }) };
     const request = { do: 'submit', task, mark: { key: 'a' }, attached: true } as const;
-    return service.answer({ taskId, redriven: 0, holder }, request, signal);
+    return service.answer({ taskId, run: 0, holder }, request, signal);
   }
 
   test('succeeds after the batch of its parent has become single assignments', async () => {
@@ -214,7 +214,7 @@ describe('with a master', () => {
   test('a deletion keeps a run that began after its request', async () => {
     const { child } = await addFailedFamily();
     const { deleted, carryOut } = await requestDeletion([child]);
-    await new TaskChangesStore(stage.client, stage.layout).redrive(child, {});
+    await new TaskChangesStore(stage.client, stage.layout).retry(child, {});
     await stage.finish([child]);
     await carryOut();
     expect([await deleted, await stateOf(child)]).toEqual([[], 'succeeded']);
@@ -459,7 +459,7 @@ describe('a change that another client overtakes', () => {
     return new TaskChangesStore(client, stage.layout);
   }
 
-  const resume = (child: TaskId) => new TaskChangesStore(stage.client, stage.layout).redrive(child, {});
+  const resume = (child: TaskId) => new TaskChangesStore(stage.client, stage.layout).retry(child, {});
 
   async function addFamily() {
     const parent = await addDurable();
@@ -471,7 +471,7 @@ describe('a change that another client overtakes', () => {
   test('a retry is refused once a succeeded child is deleted', async () => {
     const { parent, child } = await addFamily();
     const store = overtakenBy(parent, () => remove(child));
-    await expect(store.redrive(parent)).rejects.toMatchObject({ code: 'task_not_resumable' });
+    await expect(store.retry(parent)).rejects.toMatchObject({ code: 'task_not_resumable' });
   });
 
   test.each([false, true])('a deletion keeps the child of a retried parent, with the parent: %s', async (isWhole) => {
@@ -510,14 +510,14 @@ describe('a change that another client overtakes', () => {
       await reeve.task(parent).retry();
       await stage.finish([parent], FAILED);
     });
-    await expect(store.redrive(parent, { run: 0 })).rejects.toMatchObject({ code: 'task_not_finished' });
+    await expect(store.retry(parent, { run: 0 })).rejects.toMatchObject({ code: 'task_not_finished' });
   });
 
   test('the check before a retry fails once the task is deleted', async () => {
     const { parent } = await addFamily();
     await remove(parent);
     const store = new TaskChangesStore(stage.client, stage.layout);
-    await expect(store.checkRedrive(parent, {})).rejects.toMatchObject({ code: 'task_unknown' });
+    await expect(store.checkRetry(parent, {})).rejects.toMatchObject({ code: 'task_unknown' });
   });
 });
 
@@ -533,7 +533,7 @@ test('a replay that gives a child another id is refused', async () => {
   const [first, second] = [newTaskId(), newTaskId()];
   const replay = (id: TaskId) => {
     const request = { do: 'submit', task: { handler: 'job', id }, childKey: 'a', attached: true } as const;
-    return service.answer({ taskId: parent, redriven: 0 }, request, new AbortController().signal);
+    return service.answer({ taskId: parent, run: 0 }, request, new AbortController().signal);
   };
   expect([await replay(first), await replay(second), await replay(first)]).toMatchObject([
     { kind: 'done' },
@@ -547,7 +547,7 @@ test('a child that starts over is refused the id of its earlier task', async () 
   const [parent, id] = [await addDurable(), newTaskId()];
   const submitAs = (childKey: string) =>
     service.answer(
-      { taskId: parent, redriven: 0 },
+      { taskId: parent, run: 0 },
       { do: 'submit', task: { handler: 'job', id }, childKey, attached: true },
       new AbortController().signal,
     );
@@ -578,7 +578,7 @@ test('children that are submitted together share a page, and a replay adds none'
     Promise.all(
       ['a', 'b', 'c'].map((key) =>
         service.answer(
-          { taskId: parent, redriven: 0 },
+          { taskId: parent, run: 0 },
           { do: 'submit', task: { handler: 'job' }, mark: { key }, attached: true },
           attempt,
         ),

@@ -89,12 +89,12 @@ describe('a submit with an id that has joined another task', () => {
     expect((await reeve.submitAll(requests)).map(({ taskId }) => taskId)).toEqual([holder.taskId, holder.taskId]);
   });
 
-  test.each(['remove', 'redrive'] as const)('gets its webhook once if %s() precedes the primary', async (change) => {
+  test.each(['remove', 'retry'] as const)('gets its webhook once if %s() precedes the primary', async (change) => {
     const notify = `https://example.com/${change}`;
     const { holder, repeat } = await join({ notify });
     await repeat();
     const store = new TaskChangesStore(stage.client, stage.layout);
-    await (change === 'remove' ? store.remove([holder.taskId]) : store.redrive(holder.taskId));
+    await (change === 'remove' ? store.remove([holder.taskId]) : store.retry(holder.taskId));
     expect(await listNotices(notify)).toMatchObject([{ taskId: holder.taskId, outcome: 'succeeded', result: 7 }]);
   });
 });
@@ -414,7 +414,7 @@ describe('a finished task with latestOnly', () => {
       await finish(key);
       return client.multi(parts);
     });
-    const retried = new TaskChangesStore(client, layout).redrive(first.taskId as TaskId);
+    const retried = new TaskChangesStore(client, layout).retry(first.taskId as TaskId);
     await expect(retried).rejects.toMatchObject({ code: 'task_superseded' });
   });
 });

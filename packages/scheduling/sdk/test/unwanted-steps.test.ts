@@ -27,7 +27,7 @@ afterEach(() => {
 });
 
 async function createWorkflow() {
-  const parent = { taskId: (await reeve.submit('flow')).taskId, redriven: 0 };
+  const parent = { taskId: (await reeve.submit('flow')).taskId, run: 0 };
   const { signal } = new AbortController();
   let isHalted = false;
   const isUnwanted = () => isHalted;

@@ -52,7 +52,7 @@ test.each<[Workflow, Workflow, Workflow]>([
 
 describe.each([true, undefined])('ChildTasks.answer() with attached: %s', (attached) => {
   test.each([toTask(PLAIN), toTask(AMBIGUOUS), { handler: 'mail ' }])('replays the stored child %j', async (child) => {
-    const parent = { taskId: (await reeve.submit('parent')).taskId, redriven: 0 };
+    const parent = { taskId: (await reeve.submit('parent')).taskId, run: 0 };
     const request = { task: child, mark: { nth: 0 }, attached } as const;
     // A step is stored as it is.
     await children.answer(parent, { ...request, do: 'submit_step' } as never, new AbortController().signal);
@@ -61,7 +61,7 @@ describe.each([true, undefined])('ChildTasks.answer() with attached: %s', (attac
   });
 
   test('refuses a new child that needs a version', async () => {
-    const parent = { taskId: (await reeve.submit('parent')).taskId, redriven: 0 };
+    const parent = { taskId: (await reeve.submit('parent')).taskId, run: 0 };
     const request = { do: 'submit', task: toTask(AMBIGUOUS), mark: { key: 'a' }, attached } as const;
     const answer = await children.answer(parent, request as never, new AbortController().signal);
     expect(answer).toMatchObject({ kind: 'failed', facts: { code: 'invalid_task' } });

@@ -203,9 +203,9 @@ export class TaskIndex {
   /**
    * Applies a spec that was read. `undefined` means that the task no longer exists.
    *
-   * @param rerunAt when the task was retried by hand, if it was
+   * @param retriedAt when the task was retried by hand, if it was
    */
-  learnSpec(taskId: TaskId, spec: TaskSpec | undefined, rerunAt?: number): void {
+  learnSpec(taskId: TaskId, spec: TaskSpec | undefined, retriedAt?: number): void {
     const row = this.rows.find(taskId);
     if (row < 0 || this.rows.stateAt(row) === STATE_NUMBERS.gone) return;
     this.version += 1;
@@ -223,7 +223,7 @@ export class TaskIndex {
     this.rows.learnTexts(row, spec, masks);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
     if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) columns.at[row] = spec.notBefore;
-    this.statistics.learnDueAt(row, getDueAt(spec, rerunAt));
+    this.statistics.learnDueAt(row, getDueAt(spec, retriedAt));
     if (!isNew) return;
     this.rates.note(spec.queue, 'submitted', this.rows.submittedAtOf(row));
     this.statistics.aggregates.addSubmitted(kind, spec.submittedAt);
@@ -305,13 +305,13 @@ export class TaskIndex {
    * Flags tasks after missed events that a listing cannot reveal: any open task may have been moved, and a finished
    * task in these buckets may have run again. They keep their known state until `recheck` reaches them.
    */
-  suspect(rerunIn: readonly string[]): void {
+  suspect(retriedIn: readonly string[]): void {
     const { rows } = this;
-    const hasRerun = bucketTable(rerunIn);
+    const hasRetry = bucketTable(retriedIn);
     this.#mayHaveSuspects = true;
     for (let row = 0; row < rows.length; row += 1) {
       const isSuspect = this.#hasEnded(row)
-        ? hasRerun[rows.bucketAt(row)] === 1
+        ? hasRetry[rows.bucketAt(row)] === 1
         : rows.stateAt(row) !== STATE_NUMBERS.gone && !this.#unread.has(row, 'spec');
       if (isSuspect) rows.columns.suspect[row] = 1;
     }

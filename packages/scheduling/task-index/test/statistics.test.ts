@@ -114,12 +114,12 @@ describe('TaskIndex.statistics', () => {
 
   test('measures the wait of a manual retry from the retry', () => {
     const index = new TaskIndex();
-    const rerunAt = START + 10 * MINUTE;
+    const retriedAt = START + 10 * MINUTE;
     index.ended(createId(1), { outcome: 'cancelled', attempts: 0, finishedAt: START });
     index.learnSpec(createId(1), createSpec('a'));
     index.reopened(createId(1));
-    index.ended(createId(1), { outcome: 'succeeded', attempts: 1, startedAt: rerunAt + 134, finishedAt: NOW });
-    index.learnSpec(createId(1), createSpec('a'), rerunAt);
+    index.ended(createId(1), { outcome: 'succeeded', attempts: 1, startedAt: retriedAt + 134, finishedAt: NOW });
+    index.learnSpec(createId(1), createSpec('a'), retriedAt);
     expect(query(index).total).toMatchObject({ submitted: 1, cancelled: 1, succeeded: 1, waitMs: { p99: 134 } });
   });
 

@@ -510,11 +510,11 @@ test('a survey separates ready from delayed tasks', () => {
 test.each([
   ['its submit, however old its id is', NOW, undefined],
   ['a manual retry', NOW - 3_600_000, NOW],
-])('a survey counts the wait of a task from %s', (_, submittedAt, rerunAt) => {
+])('a survey counts the wait of a task from %s', (_, submittedAt, retriedAt) => {
   const index = new TaskIndex();
   const taskId = idOf(1, NOW - 3_600_000);
   index.submitted(taskId);
-  index.learnSpec(taskId, specOf('a', { submittedAt }), rerunAt);
+  index.learnSpec(taskId, specOf('a', { submittedAt }), retriedAt);
   expect(surveyRows(index.rows, NOW + 1).open).toMatchObject([{ ready: 1, readySince: NOW }]);
 });
 

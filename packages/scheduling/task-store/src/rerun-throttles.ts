@@ -7,7 +7,7 @@ import { isQueuedAfter, runNumber, type TaskRun } from './run-guard.ts';
 const ANCESTORS_MAX = 16;
 
 /** A task to submit. */
-export interface RerunTask extends NewTask {
+export interface RepeatingTask extends NewTask {
   /** For a child, its counterparts from earlier runs of its parent. */
   readonly replaces?: readonly TaskId[] | undefined;
 }
@@ -18,9 +18,9 @@ interface Target {
 }
 
 /** Whether a task repeats `holder`: as its counterpart, or below a common ancestor whose fresh retry has discarded it. */
-export async function isRerunOf(
+export async function isRepeatOf(
   target: Target,
-  { task, holder }: { readonly task: RerunTask; readonly holder: TaskId },
+  { task, holder }: { readonly task: RepeatingTask; readonly holder: TaskId },
   options?: RequestOptions,
 ): Promise<boolean> {
   if (task.replaces?.includes(holder) === true) return true;

@@ -139,7 +139,7 @@ export interface Inbox {
   readonly answer: ReadableSignal | undefined;
   /** Oldest first. */
   readonly signals: readonly ReadableSignal[];
-  /** The paths of the signals that no wait can consume: those of a deleted task or from before a rerun, and answers to a wait that is gone. */
+  /** The paths of the signals that no wait can consume: those of a deleted task or from before a retry, and answers to a wait that is gone. */
   readonly stale: readonly string[];
   /** Fails if a signal has been sent since. Undefined if the task has no folder of signals. */
   readonly check: TransactionPart | undefined;

@@ -84,7 +84,7 @@ interface FinishedRunOptions extends GuardedOptions {
 }
 
 /** `fresh` discards the task's journal and signals. `cuts` and `flags` require `retried`. */
-interface RedriveOptions extends FinishedRunOptions, RetryWrite {
+interface StoreRetryOptions extends FinishedRunOptions, RetryWrite {
   /** The number of the run to retry. Any other run counts as unfinished. */
   readonly run?: number | undefined;
   readonly retried?: Retried | undefined;
@@ -175,8 +175,8 @@ export class TaskChangesStore {
    *
    * @throws TaskStoreError `task_unknown`, `task_not_finished`, `task_not_resumable`, `key_taken`, `task_superseded`, `retry_in_doubt`
    */
-  async redrive(taskId: TaskId, redrive: RedriveOptions = {}): Promise<void> {
-    const { retried, fresh, askedBefore, cuts, flags, keyedChildren = [], request, pages, work, ...options } = redrive;
+  async retry(taskId: TaskId, retry: StoreRetryOptions = {}): Promise<void> {
+    const { retried, fresh, askedBefore, cuts, flags, keyedChildren = [], request, pages, work, ...options } = retry;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
       const target = { client: this.#client, layout: this.#layout };
@@ -213,11 +213,11 @@ export class TaskChangesStore {
   /**
    * Plans the retry of a child for its unfinished parent, which keeps deletions away from the child's own family.
    *
-   * @throws TaskStoreError like `redrive`
+   * @throws TaskStoreError like `retry`
    */
   async planResume(
     run: TaskRun,
-    resume: Pick<RedriveOptions, 'retried' | 'request' | 'work' | 'cuts' | 'flags' | 'pages'>,
+    resume: Pick<StoreRetryOptions, 'retried' | 'request' | 'work' | 'cuts' | 'flags' | 'pages'>,
   ): Promise<readonly TransactionPart[]> {
     await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
     return this.#planNextRun(run, resume, { isResumed: true });
@@ -227,19 +227,19 @@ export class TaskChangesStore {
     children: readonly KeyedChild[],
     { guard: _, finishedUntil: __, ...options }: FinishedRunOptions,
   ): Promise<readonly TransactionPart[]> {
-    const checkRetry = ({ taskId, run }: KeyedChild) => this.checkRedrive(taskId, { ...options, run, isResumed: true });
+    const checkRetry = ({ taskId, run }: KeyedChild) => this.checkRetry(taskId, { ...options, run, isResumed: true });
     return planChildKeyChecks({ client: this.#client, layout: this.#layout, checkRetry }, children, options);
   }
 
-  async #planFreshStart(run: TaskRun, options: RedriveOptions): Promise<readonly TransactionPart[]> {
+  async #planFreshStart(run: TaskRun, options: StoreRetryOptions): Promise<readonly TransactionPart[]> {
     const journals = await this.#planJournalDeletes([run], options);
     return keepJoiners(journals.get(run.taskId) ?? [], this.#layout.signalsOf(run.taskId));
   }
 
   async #planNextRun(
     run: TaskRun,
-    { retried, fresh, askedBefore = [], cuts, flags, request, pages = [], work }: RedriveOptions,
-    options: RedriveOptions,
+    { retried, fresh, askedBefore = [], cuts, flags, request, pages = [], work }: StoreRetryOptions,
+    options: StoreRetryOptions,
   ): Promise<readonly TransactionPart[]> {
     const { taskId, spec } = run;
     const { data, stat } = run.znode;
@@ -260,7 +260,7 @@ export class TaskChangesStore {
     const isUnpinned = fresh === true || (flags?.fromRelease !== undefined && spec?.pinnedTo === flags.fromRelease);
     const kept = isUnpinned ? withoutPin(data) : data;
     const znode = { ...run.znode, data: work === undefined ? kept : withWork(taskId, kept, work) };
-    const { parts } = await this.#planRedrive({ ...run, znode }, { retried: record, stop: request?.stop }, options);
+    const { parts } = await this.#planRetry({ ...run, znode }, { retried: record, stop: request?.stop }, options);
     const [write, ...others] = parts;
     // The primary must see the request before the deletion of the status lets it assign the task.
     return [
@@ -285,11 +285,11 @@ export class TaskChangesStore {
     return exists ? [{ op: 'delete', path }, create] : [create];
   }
 
-  /** Throws what `redrive` would throw for the task's state or its deduplication key, and writes nothing. */
-  async checkRedrive(taskId: TaskId, { retried, ...options }: RedriveOptions): Promise<void> {
+  /** Throws what `retry` would throw for the task's state or its deduplication key, and writes nothing. */
+  async checkRetry(taskId: TaskId, { retried, ...options }: StoreRetryOptions): Promise<void> {
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) throw new TaskStoreError({ code: 'task_unknown', taskId });
-      await this.#planRedrive(run, { retried }, options);
+      await this.#planRetry(run, { retried }, options);
       return [];
     };
     await this.#change([taskId], { plan, isDone: isRunOver }, options);
@@ -307,10 +307,10 @@ export class TaskChangesStore {
     return { hadOpenUndo: findValue(toRecordResult('status', end, decodeStatus))?.error?.undoFailed };
   }
 
-  async #planRedrive(
+  async #planRetry(
     run: TaskRun,
     { retried, ...notes }: { readonly retried: Retried | undefined; readonly stop?: Stop | undefined },
-    options: RedriveOptions,
+    options: StoreRetryOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
     const layout = this.#layout;

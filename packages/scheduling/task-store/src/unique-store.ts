@@ -29,12 +29,12 @@ import { planSubscriptions } from './owed-notices.ts';
 import { readOutlines } from './read-pages.ts';
 import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { type Receipt, readReceipts, toReceiptParts } from './receipts.ts';
-import { isRerunOf, type RerunTask } from './rerun-throttles.ts';
+import { isRepeatOf, type RepeatingTask } from './rerun-throttles.ts';
 import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** A task with a deduplication key, before it is submitted. */
-export interface UniqueTask extends RerunTask, Pick<LinkedTask, 'page'> {
+export interface UniqueTask extends RepeatingTask, Pick<LinkedTask, 'page'> {
   readonly spec: TaskSpec & { readonly unique: UniqueKey };
   /** Whether a later submit with the same id has to get the same task, even if this one joins another. */
   readonly needsReceipt?: boolean;
@@ -186,7 +186,7 @@ export class UniqueStore {
     for (const task of tasks.filter(({ spec }) => spec.parent !== undefined)) {
       const found = keys.get(keyHash(task));
       if (found === undefined || isHolding(found) || decideClaim(task.spec.unique, found, now) !== 'taken') continue;
-      if (await isRerunOf(target, { task, holder: found.taskId }, options))
+      if (await isRepeatOf(target, { task, holder: found.taskId }, options))
         keys.set(keyHash(task), { ...found, isCancelled: true });
     }
     // A retry after this read changes the version of the key, so the claim fails.
@@ -310,8 +310,8 @@ export async function reclaimParts(
     throw new TaskStoreError({ code: 'task_superseded', taskId, key: unique.key, by: found?.taskId });
   const storedAt = unique.forMs === undefined ? undefined : (await client.exists(layout.task(taskId), options))?.ctime;
   const [hasJournal] = await existAll(client, [layout.stepsOf(taskId)], options);
-  const rerun = { taskId, spec, isRerun: true, hasJournal, storedAt };
-  if (found === undefined) return buildClaimParts(layout, { ...rerun, found });
+  const claim = { taskId, spec, isRetried: true, hasJournal, storedAt };
+  if (found === undefined) return buildClaimParts(layout, { ...claim, found });
   // A manual retry ignores the key's minimum hold time, and replaces no task.
   if (isHolding(found) && found.taskId === taskId) throw new TaskStoreError({ code: 'task_not_finished', taskId });
   if (isHolding(found)) throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
@@ -322,7 +322,7 @@ export async function reclaimParts(
     if (exists && !isFinished) throw new TaskStoreError({ code: 'key_taken', taskId: follows, key: unique.key });
   }
   const { follows: _, ...holder } = found;
-  return buildClaimParts(layout, { ...rerun, found: holder });
+  return buildClaimParts(layout, { ...claim, found: holder });
 }
 
 function keyHash({ spec }: UniqueTask): string {

@@ -290,7 +290,7 @@ export class WorkerStore {
     const { assignment, spec } = results;
     const isFirst =
       assignment.kind === 'found' && !hasRetryRecord(assignment.value) && assignment.value.batch === undefined;
-    return isFirst && !isRerun(spec) ? { taskId, assignment, spec } : undefined;
+    return isFirst && !isRetried(spec) ? { taskId, assignment, spec } : undefined;
   }
 
   /** A task from a batch has already finished its attempt if it has a status or a retry record. */
@@ -310,16 +310,16 @@ export class WorkerStore {
 
   /** Marks the tasks that have a journal or streams after a manual retry. */
   async #withEarlierRuns(tasks: readonly AssignedTask[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
-    const reruns = tasks.filter(({ spec }) => isRerun(spec));
-    if (reruns.length === 0) return tasks;
-    const paths = reruns.flatMap(({ taskId }) => [
+    const retriedTasks = tasks.filter(({ spec }) => isRetried(spec));
+    if (retriedTasks.length === 0) return tasks;
+    const paths = retriedTasks.flatMap(({ taskId }) => [
       this.#layout.stepsOf(taskId),
       this.#layout.cancel(taskId),
       this.#layout.streamsOf(taskId),
     ]);
     const results = await readAll(this.#client, paths, options);
     const resumed = new Map<AssignedTask, AssignedTask>();
-    for (const [at, task] of reruns.entries()) {
+    for (const [at, task] of retriedTasks.entries()) {
       const cancellation = toCancellation(results[3 * at + 1]);
       const journal = results[3 * at]?.ok === true && { hasJournal: true, ...(cancellation && { cancellation }) };
       resumed.set(task, { ...task, ...journal, ...(results[3 * at + 2]?.ok === true && { hasStreams: true }) });
@@ -475,7 +475,7 @@ export class WorkerStore {
   }
 }
 
-function isRerun(spec: RecordResult<TaskSpec>): boolean {
+function isRetried(spec: RecordResult<TaskSpec>): boolean {
   return spec.kind === 'found' && runNumber(spec.version, spec.value) > 0;
 }
 

@@ -32,26 +32,26 @@ function setUp() {
 const LOST = { code: 'connection_loss' };
 
 describe('a change that is repeated after a lost reply', () => {
-  test('redrive() does not retry the next run', async () => {
+  test('retry() does not retry the next run', async () => {
     const { create, exists, store, options } = setUp();
     create(layout.status(taskId));
-    await expect(store.redrive(taskId, options)).rejects.toMatchObject(LOST);
+    await expect(store.retry(taskId, options)).rejects.toMatchObject(LOST);
     create(layout.status(taskId));
-    await store.redrive(taskId, options);
+    await store.retry(taskId, options);
     expect(exists(layout.status(taskId))).toBe(true);
   });
 
-  test('redrive() tells its own retry from that of another caller', async () => {
+  test('retry() tells its own retry from that of another caller', async () => {
     const { tree, create, store, options } = setUp();
     const retry = { run: 0, retried: { at: 1 } };
     create(layout.status(taskId));
-    await expect(store.redrive(taskId, { ...retry, ...options })).rejects.toMatchObject(LOST);
+    await expect(store.retry(taskId, { ...retry, ...options })).rejects.toMatchObject(LOST);
     // The rival has read the same run, and has lost its connection before its write was refused.
     const guard = new RunGuard();
     for (const [id, run] of options.guard.inDoubt) guard.inDoubt.set(id, run);
     const moment = tree.now;
-    await expect(store.redrive(taskId, { ...retry, guard })).rejects.toMatchObject({ code: 'task_not_finished' });
-    await store.redrive(taskId, { ...retry, ...options });
+    await expect(store.retry(taskId, { ...retry, guard })).rejects.toMatchObject({ code: 'task_not_finished' });
+    await store.retry(taskId, { ...retry, ...options });
     expect(tree.now).toBe(moment);
   });
 
@@ -59,7 +59,7 @@ describe('a change that is repeated after a lost reply', () => {
     const { create, exists, store, options } = setUp();
     await expect(store.cancel([taskId], options)).rejects.toMatchObject(LOST);
     create(layout.status(taskId));
-    await store.redrive(taskId);
+    await store.retry(taskId);
     expect(await store.cancel([taskId], options)).toEqual([taskId]);
     expect(exists(layout.cancel(taskId))).toBe(false);
   });
@@ -117,7 +117,7 @@ test.each([
   },
 );
 
-test('redrive() reports task_unknown for a task that retention deletes between its reads', async () => {
+test('retry() reports task_unknown for a task that retention deletes between its reads', async () => {
   const { tree, create } = setUp();
   const paths = [layout.task(taskId), layout.status(taskId)];
   create(layout.status(taskId));
@@ -127,5 +127,5 @@ test('redrive() reports task_unknown for a task that retention deletes between i
     return results;
   };
   const store = new TaskChangesStore({ sync: async () => {}, multiRead } as unknown as Coordination, layout);
-  await expect(store.redrive(taskId)).rejects.toMatchObject({ code: 'task_unknown' });
+  await expect(store.retry(taskId)).rejects.toMatchObject({ code: 'task_unknown' });
 });

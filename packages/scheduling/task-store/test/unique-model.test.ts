@@ -146,7 +146,7 @@ class Fleet {
     if (moment.has(layout.status(taskId))) {
       given.delete(taskId);
       if (luck < 0.4) await store.sweep([viewOf(taskId, moment)]);
-      else if (luck < 0.6) await new TaskChangesStore(client, layout).redrive(taskId).catch(expectRefusal);
+      else if (luck < 0.6) await new TaskChangesStore(client, layout).retry(taskId).catch(expectRefusal);
       else await sweepKeys({ client, layout, store, bucket: HASH.slice(-2), isGone: () => true, now: 0 });
       return;
     }

@@ -78,8 +78,8 @@ describe('the predecessor of a debounced task', () => {
   const unique = { ...key, while: 'waiting', ifTaken: 'replace', debounceMs: 1, after: idOf(9) } as const;
   const spec = specOf({ unique });
   const held = { taskId: holder, while: 'waiting', version: 1, marks: [] } as const;
-  const findRecorded = (found: FoundKey | undefined, rerun: { isRerun?: true } = {}) => {
-    const [write] = buildClaimParts(layout, { taskId: idOf(3), spec, found, ...rerun });
+  const findRecorded = (found: FoundKey | undefined, retry: { isRetried?: true } = {}) => {
+    const [write] = buildClaimParts(layout, { taskId: idOf(3), spec, found, ...retry });
     return decodeUnique(write !== undefined && 'data' in write ? (write.data ?? null) : null).after;
   };
 
@@ -101,10 +101,10 @@ describe('the predecessor of a debounced task', () => {
     ['a holder that has run', { ...held, task: 'finished', after: earlier }],
     ['an unstarted holder that follows it', { ...held, task: 'finished', marks: [holder], after: idOf(3) }],
   ])('is the task itself for a manual retry after %s', (_, found) => {
-    expect(findRecorded(found, { isRerun: true })).toBe(idOf(3));
+    expect(findRecorded(found, { isRetried: true })).toBe(idOf(3));
   });
 
   test('is not recorded by a manual retry that may pass a newer task', () => {
-    expect(findRecorded({ ...held, task: 'started', after: 'none' }, { isRerun: true })).toBeUndefined();
+    expect(findRecorded({ ...held, task: 'started', after: 'none' }, { isRetried: true })).toBeUndefined();
   });
 });

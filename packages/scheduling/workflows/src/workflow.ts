@@ -131,7 +131,7 @@ export interface WorkflowRun {
 /** Identifies one run of a workflow task. The ids of its step tasks derive from this. */
 export interface RunId {
   readonly taskId: TaskId;
-  /** How often the task had been retried after finishing. */
+  /** The number of the run: how often the task had been retried after finishing. */
   readonly redriven: number;
 }
 

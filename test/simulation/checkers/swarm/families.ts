@@ -106,7 +106,7 @@ function* checkRefusedRetries({ task }: Subject, { calls, subjects }: Evidence):
     yield ['retry', 'its retry was refused with task_not_resumable, although it could resume'];
 }
 
-/** A retry is refused while another task holds the deduplication key of a descendant that it has to rerun. */
+/** A retry is refused while another task holds the deduplication key of a descendant that it has to retry. */
 function needsTakenKey({ children }: Pick<Subject, 'children'>, period: Period, evidence: Evidence): boolean {
   const isTaken = ({ task }: Subject) =>
     task.spec.unique !== undefined &&

@@ -53,8 +53,8 @@ export interface AttemptSpec {
   readonly deferrals?: number | undefined;
   /** Number of attempts that only resumed the task, including this one. Default: 0. */
   readonly resumptions?: number | undefined;
-  /** Number of manual retries after the task had finished. */
-  readonly redriven: number;
+  /** Number of the run, which each manual retry raises. The first is 0. */
+  readonly run: number;
   /** Number of restarts by its durable handler. Default: 0. */
   readonly restarts?: number | undefined;
   /** The latest state saved by this or an earlier attempt. */

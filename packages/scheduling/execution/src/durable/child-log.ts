@@ -3,7 +3,7 @@ import type { JournalEntry } from '@reeve/tasks';
 import { toChildEntryName } from '@reeve/tasks/journal';
 import type { Call } from './call.ts';
 import { JournalTable } from './journal-table.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 /** The records of one submit. */
 interface SubmitRecord {
@@ -18,22 +18,22 @@ interface SubmitRecord {
 
 /** Records which outcome each child follows, and where the handler has received its failure. */
 export class ChildLog {
-  readonly #replay: Replay;
+  readonly #pass: DurablePass;
   readonly #marks: JournalTable<unknown>;
   #lastWrite: Promise<void> | undefined;
 
-  constructor(replay: Replay) {
-    this.#replay = replay;
-    this.#marks = new JournalTable(replay.entries, replay.journal, 'children');
+  constructor(pass: DurablePass) {
+    this.#pass = pass;
+    this.#marks = new JournalTable(pass.entries, pass.journal, 'children');
   }
 
   /** @throws MisuseError */
   open(call: Call, childKey: string, { repeatable, hasUndo }: Record<'repeatable' | 'hasUndo', boolean>): SubmitRecord {
-    const replay = this.#replay;
-    const { entries, journal } = replay;
+    const pass = this.#pass;
+    const { entries, journal } = pass;
     const name = toChildEntryName(childKey);
     const mark = this.#find(childKey);
-    replay.reach(toChildEntryName(toChildRef(childKey)));
+    pass.reach(toChildEntryName(toChildRef(childKey)));
     const stored = hasUndo ? entries.open(name, 'step', call.isLate ? 'clean-up' : 'work') : entries.find(name);
     const generation = Math.max(mark?.generation ?? 0, stored?.generation ?? 0);
     const after = mark?.after ?? call.after;
@@ -71,7 +71,7 @@ export class ChildLog {
   /** A submit does not wait for its mark. A child whose mark is lost counts as following every outcome. */
   #addInBackground(childKey: string, mark: ChildMark): void {
     const written = this.#marks.add(toChildRef(childKey), ChildMarks.encode(mark));
-    if (written !== this.#lastWrite) this.#replay.inBackground(() => written);
+    if (written !== this.#lastWrite) this.#pass.inBackground(() => written);
     this.#lastWrite = written;
   }
 

@@ -14,7 +14,7 @@ import {
 import { JournalTable, toHash } from './journal-table.ts';
 import { misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 /** The outcome of a call about a child. */
 export interface Fetched<T> {
@@ -79,24 +79,24 @@ const FIRST_CALL_ERRORS: ReadonlySet<string> = new Set(['invalid_task', 'task_du
  * is recorded, and not even that if no other call was open. A failure is stored, or its summary if there is no room.
  */
 export class ChildOutcomes {
-  readonly #replay: Replay;
+  readonly #pass: DurablePass;
   readonly #counts = new Map<string, number>();
   readonly #summaries: JournalTable<FailureSummary | null>;
   #storedBytes = 0;
   /** The last outcome that had no record, and when it occurred if it is the end of a child. */
   lastPlaced: { readonly order: number; readonly value: unknown; readonly at: number | undefined } | undefined;
 
-  constructor(replay: Replay) {
-    this.#replay = replay;
-    this.#summaries = new JournalTable(replay.entries, replay.journal, 'summaries');
-    for (const { name, value } of replay.entries.all) {
+  constructor(pass: DurablePass) {
+    this.#pass = pass;
+    this.#summaries = new JournalTable(pass.entries, pass.journal, 'summaries');
+    for (const { name, value } of pass.entries.all) {
       if (name.startsWith(FAILURE_PREFIX)) this.#storedBytes += measureJson(value);
     }
   }
 
   async settle<T>(call: Call, child: ChildCall<T>): Promise<T> {
-    const replay = this.#replay;
-    const { entries, order, orderLog, interruption, suspender, over } = replay;
+    const pass = this.#pass;
+    const { entries, order, orderLog, interruption, suspender, over } = pass;
     const count = (this.#counts.get(child.subject) ?? 0) + 1;
     this.#counts.set(child.subject, count);
     const key = toHash(`${count} ${child.subject}`);
@@ -124,17 +124,17 @@ export class ChildOutcomes {
   }
 
   async #deliverFailure<T>(turn: Turn, stored: Stored, { beforeFailure }: ChildCall<T>): Promise<T> {
-    const replay = this.#replay;
+    const pass = this.#pass;
     if (beforeFailure !== undefined) await dropOnError(turn, beforeFailure());
     await turn.wait();
     const error = 'facts' in stored ? new ReeveError(stored.facts, stored.message) : undefined;
-    replay.noteFailure(error);
+    pass.noteFailure(error);
     if (error !== undefined) throw error;
     return unwrap(stored);
   }
 
   #needsSummary(key: string): boolean {
-    const { over, entries } = this.#replay;
+    const { over, entries } = this.#pass;
     return (
       !over.aborted &&
       this.#summaries.values.size < SUMMARIES_MAX &&
@@ -172,8 +172,8 @@ export class ChildOutcomes {
   /** A key may come back, or be on another worker. A failure would be final, and its undos could not replay either. */
   #endPass(error: unknown): void {
     const keyId = findUnusableKey(error);
-    if (keyId === undefined) this.#replay.fail(error);
-    else this.#replay.awaitKey(keyId);
+    if (keyId === undefined) this.#pass.fail(error);
+    else this.#pass.awaitKey(keyId);
   }
 
   /** Returns undefined if the cancellation comes first. */
@@ -182,20 +182,20 @@ export class ChildOutcomes {
     { call, key, child }: { call: Call; key: string; child: ChildCall<unknown> },
   ): Promise<Turn | undefined> {
     const { kind } = child;
-    const replay = this.#replay;
-    const { order, interruption, journal, suspender } = replay;
+    const pass = this.#pass;
+    const { order, interruption, journal, suspender } = pass;
     const { stored, at } = outcome;
     const isInterruptible = kind === 'wait' && !call.isLate;
     const admission = await order.arrive({
       at: at ?? journal.now(),
-      isAlone: () => replay.openCalls === 1,
+      isAlone: () => pass.openCalls === 1,
       mustBeInferred: isInterruptible && interruption.isRecorded,
       withdraw: isInterruptible ? interruption.delivered.signal : undefined,
     });
     if (admission === undefined) return undefined;
     const { turn, isInferred } = admission;
     if (isInferred && order.isRecordedAfter(turn.order)) this.#refuseNewError(outcome);
-    if (replay.over.aborted) return undefined;
+    if (pass.over.aborted) return undefined;
     const marking = child.onPlaced?.({ order: turn.order, hasFailed: outcome.failure !== undefined });
     if (marking !== undefined) await suspender.work(() => marking);
     if ('value' in stored) this.lastPlaced = { order: turn.order, value: stored.value, at };
@@ -205,8 +205,8 @@ export class ChildOutcomes {
     if (isNewFailure && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
       this.#storedBytes += bytes;
       const entry = { name: FAILURE_PREFIX + key, kind: 'step', state: 'failed', value: stored } as const;
-      await suspender.work(() => replay.entries.record({ ...entry, order: turn.order, startedAt: journal.now() }));
-    } else if (!isInferred || kind === 'change') await suspender.work(() => replay.orderLog.add(key, turn.order));
+      await suspender.work(() => pass.entries.record({ ...entry, order: turn.order, startedAt: journal.now() }));
+    } else if (!isInferred || kind === 'change') await suspender.work(() => pass.orderLog.add(key, turn.order));
     return turn;
   }
 }

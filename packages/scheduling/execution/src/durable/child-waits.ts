@@ -1,6 +1,6 @@
 import type { TaskId } from '@reeve/tasks';
 import type { ChildSubmitter } from '../handler/child-submitter.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 /**
  * How long a parent is idle before it asks whether it blocks its child. Most children that can start have finished by
@@ -13,15 +13,15 @@ const QUIET_MS = 50;
  * child would otherwise wait until the parent's idle time has passed and it is suspended.
  */
 export class ChildWaits {
-  readonly #replay: Replay;
+  readonly #pass: DurablePass;
   readonly #submitter: ChildSubmitter;
   /** Oldest first. */
   readonly #awaited = new Set<TaskId>();
   #changes = 0;
   #state: 'idle' | 'watching' | 'asked' = 'idle';
 
-  constructor(replay: Replay, submitter: ChildSubmitter) {
-    this.#replay = replay;
+  constructor(pass: DurablePass, submitter: ChildSubmitter) {
+    this.#pass = pass;
     this.#submitter = submitter;
   }
 
@@ -39,7 +39,7 @@ export class ChildWaits {
 
   /** Asks once per pass. */
   async #watch(): Promise<void> {
-    const { pace, over, suspender } = this.#replay;
+    const { pace, over, suspender } = this.#pass;
     this.#state = 'watching';
     for (let seen = -1; seen !== this.#changes && !over.aborted; await pace.pause(QUIET_MS, over.signal))
       seen = this.#changes;
@@ -48,6 +48,6 @@ export class ChildWaits {
     if (taskId === undefined || over.aborted) return;
     const seen = this.#changes;
     const isBlocking = await this.#submitter.call({ do: 'is_blocking', taskId });
-    if (isBlocking === true && seen === this.#changes && this.#replay.runningSteps.size === 0) suspender.hurry();
+    if (isBlocking === true && seen === this.#changes && this.#pass.runningSteps.size === 0) suspender.hurry();
   }
 }

@@ -7,10 +7,10 @@ import type { Call } from './call.ts';
 import type { LoadedJournal } from './journal.ts';
 import { misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 export interface CodeChangesOptions {
-  readonly replay: Replay;
+  readonly pass: DurablePass;
   readonly loaded: LoadedJournal;
   readonly release: string | undefined;
   /** Whether no earlier pass can have received the latest outcome. Undefined unless that is about a child. */
@@ -36,22 +36,22 @@ export class CodeChanges {
 
   /** @throws MisuseError */
   async answer(call: Call, name: string, options: unknown): Promise<boolean> {
-    const { replay } = this.#options;
+    const { pass } = this.#options;
     checkName(name, "changed('new-pricing')");
-    replay.refuseInsideStep(`changed(${quoteValue(name)})`);
+    pass.refuseInsideStep(`changed(${quoteValue(name)})`);
     if (!this.#answers.has(name) && this.#answers.size >= JOURNAL_ENTRIES_MAX) {
       const message = `changed(${quoteValue(name)}) exceeds the limit of ${JOURNAL_ENTRIES_MAX} changes per run. Use one name for all turns of a loop.`;
       throw misuse('step_limit', message);
     }
     const retired = isRetired(name, options);
-    replay.gate.reachChange(name);
-    const turn = replay.order.claim(UNNUMBERED, call.index);
+    pass.barrier.reachChange(name);
+    const turn = pass.order.claim(UNNUMBERED, call.index);
     const answering = this.#answers.getOrInsertComputed(name, () => this.#findOrRecord(name, { call, turn, retired }));
     // Fail the pass instead of rejecting. A replay would not get this error again, so the handler must not branch on it.
-    const answer = await answering.catch((error: unknown) => void replay.fail(error));
+    const answer = await answering.catch((error: unknown) => void pass.fail(error));
     await turn.wait();
     if (answer !== false || !retired) return answer ?? new Promise<never>(() => {});
-    replay.leaveToOtherCode(name);
+    pass.leaveToOtherCode(name);
     return new Promise<never>(() => {});
   }
 
@@ -60,8 +60,8 @@ export class CodeChanges {
     change: string,
     { call, turn, retired }: { readonly call: Call; readonly turn: Turn; readonly retired: boolean },
   ): Promise<boolean | undefined> {
-    const { replay, release } = this.#options;
-    const { entries, journal, suspender, over } = replay;
+    const { pass, release } = this.#options;
+    const { entries, journal, suspender, over } = pass;
     const name = CHANGE_PREFIX + change;
     const stored = entries.find(name);
     const recorded = (stored?.value as Answer | undefined)?.kind;
@@ -83,14 +83,14 @@ export class CodeChanges {
    * record, so a task counts as having passed it if it gets here with old outcomes alone.
    */
   async #mayHavePassed(): Promise<boolean> {
-    const { replay, loaded, release, isNewChildOutcome } = this.#options;
+    const { pass, loaded, release, isNewChildOutcome } = this.#options;
     // With a schema, its entry is recorded before the handler first runs.
     if (
       loaded.isNew === true ||
       (loaded.hasSchema === true && !loaded.entries.some(({ name }) => name === PAYLOAD_ENTRY))
     )
       return false;
-    const { latest } = replay.order;
+    const { latest } = pass.order;
     if (this.#hasRecordSince(latest.order)) return true;
     const end = findRunEnd(loaded.entries);
     if (end !== undefined && end.wasCutOff !== true) return false;
@@ -100,21 +100,21 @@ export class CodeChanges {
 
   /** Whether a call that this pass has not reached may have begun at this position or later. */
   #hasRecordSince(position: number): boolean {
-    const { replay, loaded } = this.#options;
+    const { pass, loaded } = this.#options;
     const isAhead = (entry: JournalEntry) => {
       const record = classifyRecord(entry);
       // A manual retry leaves no position for a kept outcome, or for a call that is to run again with its key.
       const isUnplaced = entry.kept === true || entry.undoable === true || entry.generation === undefined;
       if (entry.after === undefined ? !isUnplaced : entry.after < position) return false;
       if (record.type === 'change') return (entry.value as Answer).kind === 'new' && !this.#answers.has(record.name);
-      return record.type === 'call' && !replay.hasClaimed(entry.name);
+      return record.type === 'call' && !pass.hasClaimed(entry.name);
     };
     const children = [...listChildren(loaded.entries).values()];
     return (
       loaded.entries.some(isAhead) ||
       children.some(
         ({ key, generation, after = generation === 0 ? position : -1 }) =>
-          after >= position && !replay.hasClaimed(toChildEntryName(toChildRef(key))),
+          after >= position && !pass.hasClaimed(toChildEntryName(toChildRef(key))),
       )
     );
   }

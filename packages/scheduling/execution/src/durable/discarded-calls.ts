@@ -5,9 +5,9 @@ import { describeStep } from '@reeve/tasks/journal';
 import type { LazySignal } from '../attempt/lazy-abort.ts';
 import { misuse } from './misuse-error.ts';
 import type { OutcomeOrder } from './outcome-order.ts';
-import type { GatedReplay } from './replay-gate.ts';
+import type { BarrierPass } from './replay-gate.ts';
 
-interface RetriedReplay extends GatedReplay {
+interface RetriedPass extends BarrierPass {
   readonly order: OutcomeOrder;
   readonly overOrHalted: LazySignal;
   /** The number of open calls, without sleeps and signal waits. */
@@ -19,7 +19,7 @@ interface RetriedReplay extends GatedReplay {
  * so only those under new names are held back: one of them may repeat a discarded call with another key.
  */
 export class DiscardedCalls {
-  readonly #replay: RetriedReplay;
+  readonly #pass: RetriedPass;
   readonly #names: ReadonlySet<string>;
   readonly #unreached: Set<string>;
   readonly #at: number;
@@ -27,9 +27,9 @@ export class DiscardedCalls {
   #held = 0;
   #isWatching = false;
 
-  constructor(replay: RetriedReplay) {
-    const { at = 0, names, isOptional } = findDiscardedWork(replay.entries.all) ?? {};
-    this.#replay = replay;
+  constructor(pass: RetriedPass) {
+    const { at = 0, names, isOptional } = findDiscardedWork(pass.entries.all) ?? {};
+    this.#pass = pass;
     this.#names = new Set(names);
     this.#unreached = new Set(isOptional ? [] : names);
     this.#at = at;
@@ -59,14 +59,14 @@ export class DiscardedCalls {
   /** Resolves when a step or child with a new name may start, or `stop` is aborted. */
   async admit(name: string, stop: LazySignal): Promise<void> {
     if (this.#names.has(name)) return;
-    if (!this.#replay.overOrHalted.aborted) await this.#hold(name);
+    if (!this.#pass.overOrHalted.aborted) await this.#hold(name);
     // A cancellation has interrupted the other branches, and this call would start in spite of it.
     if (this.isAhead && !stop.aborted) this.#fail(name);
   }
 
   async #hold(name: string): Promise<void> {
     const released = deferred<void>();
-    const unsubscribe = onAbort(this.#replay.overOrHalted.signal, released.resolve);
+    const unsubscribe = onAbort(this.#pass.overOrHalted.signal, released.resolve);
     void this.#reached.promise.then(released.resolve);
     this.#held += 1;
     if (!this.#isWatching) void this.#failIfStuck(name);
@@ -76,13 +76,13 @@ export class DiscardedCalls {
   }
 
   async #failIfStuck(name: string): Promise<void> {
-    const replay = this.#replay;
-    const isOver = () => !this.isAhead || replay.overOrHalted.aborted;
-    const isStuck = () => !isOver() && replay.openWork <= this.#held;
+    const pass = this.#pass;
+    const isOver = () => !this.isAhead || pass.overOrHalted.aborted;
+    const isStuck = () => !isOver() && pass.openWork <= this.#held;
     this.#isWatching = true;
     while (!isOver()) {
-      await replay.order.until(() => isOver() || isStuck());
-      await replay.awaitReplayed(() => !isStuck());
+      await pass.order.until(() => isOver() || isStuck());
+      await pass.awaitReplayed(() => !isStuck());
       if (isStuck()) this.#fail(name);
     }
   }
@@ -90,6 +90,6 @@ export class DiscardedCalls {
   #fail(name: string): void {
     const [missed = ''] = this.#unreached;
     const message = `The handler would start the new ${describeStep(name)} before the recorded ${describeStep(missed)}, which may have had its effect. Restore that call, or put the change behind changed(). If the new call does not repeat it, retry the task with --keep.`;
-    this.#replay.fail(misuse('step_changed', message));
+    this.#pass.fail(misuse('step_changed', message));
   }
 }

@@ -22,7 +22,7 @@ import type { Journal, LoadedJournal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
 import { MisuseError, misuse } from './misuse-error.ts';
 import { resolvePayload } from './recorded-payload.ts';
-import { ABANDONED_NOTE, type Pace, Replay, type ReplayEnd } from './replay.ts';
+import { ABANDONED_NOTE, type Pace, DurablePass, type PassEnd } from './replay.ts';
 import { Restart } from './restart.ts';
 import { RunMarks } from './run-marks.ts';
 import { StepExecution } from './step-execution.ts';
@@ -49,7 +49,7 @@ export interface ReplayHooks {
   /** Called with the name of each step that only emits an event. */
   readonly onEmit?: (name: string) => void;
   /** Called before each pass through the handler. */
-  onPass?(replay: Replay, steps: DurableSteps): void;
+  onPass?(pass: DurablePass, steps: DurableSteps): void;
 }
 
 interface DurableParts {
@@ -75,7 +75,7 @@ export class DurableAttempt {
   #timeoutAt: number | undefined;
   readonly #hooks: ReplayHooks | undefined;
   #suspension: WakeConditions | undefined;
-  #replay: Replay | undefined;
+  #pass: DurablePass | undefined;
   /**
    * The final error of a task that was interrupted or is being undone. Kept here so that middleware cannot turn it into
    * a success.
@@ -113,14 +113,14 @@ export class DurableAttempt {
     attempt.durableScope = {
       run: loaded.run,
       restarts: loaded.restarts,
-      findStep: () => this.#replay && StepExecution.findCaller(this.#replay),
-      findOutcome: () => (this.#replay?.over.aborted === false ? this.#replay.order.lastDelivered : undefined),
-      isBehind: () => this.#replay?.order.isRecordedAfter(this.#replay.order.lastDelivered) === true,
+      findStep: () => this.#pass && StepExecution.findCaller(this.#pass),
+      findOutcome: () => (this.#pass?.over.aborted === false ? this.#pass.order.lastDelivered : undefined),
+      isBehind: () => this.#pass?.order.isRecordedAfter(this.#pass.order.lastDelivered) === true,
       hasFailure: () => this.#entries.all.some(({ name, state }) => state === 'failed' && name !== RUN_END_ENTRY),
       fail: (failure) =>
         failure.error.code === 'stream_limit'
-          ? this.#replay?.reachLimit(failure.error)
-          : this.#replay?.fail(new AttemptError(failure)),
+          ? this.#pass?.reachLimit(failure.error)
+          : this.#pass?.fail(new AttemptError(failure)),
     };
     if (attempt.message.hasStreams === true) attempt.openStreams();
   }
@@ -164,7 +164,7 @@ export class DurableAttempt {
   }
 
   /** Runs the handler from the top. Resolves to undefined if it was suspended. */
-  replay(handler: () => unknown): Promise<unknown> {
+  run(handler: () => unknown): Promise<unknown> {
     const { onHeartbeat } = this.#attempt.host;
     if (onHeartbeat === undefined) return this.#runHandler(handler);
     const stop = beatOnceCancelled(this.#journal.cancellation, onHeartbeat);
@@ -175,20 +175,20 @@ export class DurableAttempt {
     const journal = this.#journal;
     const finalFailure = findFinalFailure(this.#loaded.entries);
     if (finalFailure !== undefined) return this.#undo(handler, finalFailure);
-    const { replay, start } = this.#openPass({ journal, entries: this.#entries });
+    const { pass, start } = this.#openPass({ journal, entries: this.#entries });
     const passed = await start(handler);
-    const end = (await this.#handBack(passed)) ?? (await this.#recordEnd(replay, passed));
+    const end = (await this.#handBack(passed)) ?? (await this.#recordEnd(pass, passed));
     this.#suspension = end.kind === 'suspended' ? end.conditions : undefined;
     if (end.kind === 'suspended') return undefined;
     if (end.kind === 'failed' && !(end.error instanceof MisuseError)) throw end.error;
-    const { limit, isNoticeable } = replay.interruption;
+    const { limit, isNoticeable } = pass.interruption;
     if (end.kind === 'returned' && limit === undefined && !isNoticeable) return end.value;
-    if (journal.cancellation.aborted) this.#verdict = withNotes(toCancelledError(end, replay), replay);
-    else if (limit !== undefined) this.#verdict = withNotes(toLimitError(end, limit, replay), replay);
+    if (journal.cancellation.aborted) this.#verdict = withNotes(toCancelledError(end, pass), pass);
+    else if (limit !== undefined) this.#verdict = withNotes(toLimitError(end, limit, pass), pass);
     if (this.#verdict !== undefined) throw this.#verdict;
     if (end.kind === 'returned') return end.value;
     if (end.kind === 'threw') {
-      this.#attempt.failureNote = describeRefused(replay);
+      this.#attempt.failureNote = describeRefused(pass);
       throw end.error;
     }
     const { errorCode: _, ...error } = toTaskError(end.error);
@@ -196,8 +196,8 @@ export class DurableAttempt {
   }
 
   /** Returns a suspension instead of `end` if the last pass has shown that this code cannot continue the task. */
-  async #handBack(end: ReplayEnd): Promise<ReplayEnd | undefined> {
-    const { missingChange, isHandingOver, warn } = this.#replay as Replay;
+  async #handBack(end: PassEnd): Promise<PassEnd | undefined> {
+    const { missingChange, isHandingOver, warn } = this.#pass as DurablePass;
     const isCutOff = isHandingOver && end.kind === 'suspended';
     const isWorkerError = end.kind === 'failed' && !(end.error instanceof MisuseError);
     if (missingChange === undefined || this.#attempt.isAborted || isCutOff || isWorkerError) return undefined;
@@ -206,10 +206,10 @@ export class DurableAttempt {
   }
 
   /** Records that the handler has ended with an error, and which failures that names. */
-  async #recordEnd(replay: Replay, end: ReplayEnd): Promise<ReplayEnd> {
+  async #recordEnd(pass: DurablePass, end: PassEnd): Promise<PassEnd> {
     const isOwn = end.kind === 'threw' || (end.kind === 'failed' && end.error instanceof MisuseError);
     if (!isOwn || this.#attempt.isAborted) return end;
-    const value: RunEnd = { thrown: replay.failures.find(end.error) };
+    const value: RunEnd = { thrown: pass.failures.find(end.error) };
     const entry = {
       name: RUN_END_ENTRY,
       kind: 'step',
@@ -242,7 +242,7 @@ export class DurableAttempt {
   #openPass(options: PassOptions): OpenedPass {
     const attempt = this.#attempt;
     const { taskId, host } = attempt;
-    const replay = new Replay({
+    const pass = new DurablePass({
       ...options,
       host,
       pace: this.#hooks?.pace ?? createPace(this.#journal),
@@ -258,11 +258,11 @@ export class DurableAttempt {
     });
     const { run: firstRun, retry } = this.#loaded;
     const rewound = this.#entries.find(REWIND_ENTRY)?.value as Readonly<Record<string, number>> | undefined;
-    const steps = new DurableSteps(replay, { taskId, run: firstRun, rewound, retry, attempt });
+    const steps = new DurableSteps(pass, { taskId, run: firstRun, rewound, retry, attempt });
     const encryptionKeyId = attempt.message.cipherKeyId;
-    const parent = { replay, steps, submitter: attempt.children, taskId, run: firstRun, encryptionKeyId };
+    const parent = { pass, steps, submitter: attempt.children, taskId, run: firstRun, encryptionKeyId };
     const restart = (payload: unknown) => {
-      replay.refuseInsideStep('context.restart()');
+      pass.refuseInsideStep('context.restart()');
       return this.restart.createToken(payload);
     };
     const start = async (handler: () => unknown) => {
@@ -270,10 +270,10 @@ export class DurableAttempt {
       // awaiting something outside steps, and its next call must not run among the undos.
       const members = options.undoesFor === undefined ? this.#createMembers(parent) : undefined;
       if (members !== undefined) Object.assign(attempt.context, members, { restart });
-      this.#replay = replay;
-      attempt.setPass(replay);
-      this.#hooks?.onPass?.(replay, steps);
-      const end = await replay.run(handler);
+      this.#pass = pass;
+      attempt.setPass(pass);
+      this.#hooks?.onPass?.(pass, steps);
+      const end = await pass.run(handler);
       attempt.setPass(undefined);
       const error = end.kind === 'returned' ? members && findReturnError(members) : undefined;
       return error === undefined ? end : ({ kind: 'threw', error } as const);
@@ -282,21 +282,21 @@ export class DurableAttempt {
   }
 
   #createMembers(parent: ParentPass): DurableMembers {
-    const { replay, steps } = parent;
+    const { pass, steps } = parent;
     // Most handlers have no children.
     let children: DurableChildren | undefined;
     const openChildren = () => {
       children ??= new DurableChildren(parent);
       return children;
     };
-    const marks = new RunMarks(replay);
+    const marks = new RunMarks(pass);
     const changes = new CodeChanges({
-      replay,
+      pass,
       loaded: this.#loaded,
       release: this.#attempt.message.release,
       isNewChildOutcome: async () => children?.isNewOutcome(this.#loadedAt),
     });
-    const work = <T>(run: (call: Call) => Promise<T>) => replay.expose(replay.track('work', run));
+    const work = <T>(run: (call: Call) => Promise<T>) => pass.expose(pass.track('work', run));
     const emitStep = (name: string, run: unknown) => {
       this.#hooks?.onEmit?.(name);
       return members.step(name as never, run as never);
@@ -304,21 +304,21 @@ export class DurableAttempt {
     const members: Record<keyof DurableMembers, (...args: never[]) => Promise<unknown>> = {
       step: (name, run, options) => work((call) => steps.run(call, { name, run, options })),
       submit: (handler, payload, options) => work((call) => openChildren().submit(call, { handler, payload, options })),
-      all: (items) => replay.expose(openChildren().all(items)),
+      all: (items) => pass.expose(openChildren().all(items)),
       emit: (...args) => emitInStep(this.#attempt, emitStep, args as unknown as EmitArguments),
       race: (items: readonly unknown[]) => {
-        replay.hasRaced = true;
+        pass.hasRaced = true;
         if (Array.isArray(items) && items.length > 0) return CallPromise.raceAll(items);
         const message =
           "race() requires a list of promises, as in race([waitForSignal('stop'), sleep('pause', '1d')]).";
-        return replay.expose(Promise.reject(misuse('step_invalid', message)));
+        return pass.expose(Promise.reject(misuse('step_invalid', message)));
       },
       changed: (name, options) => work((call) => changes.answer(call, name, options)),
       commit: () => work((call) => marks.commit(call)),
       now: () => work((call) => marks.now(call)),
-      ...createWaitMembers(replay, this.#attempt.codec),
+      ...createWaitMembers(pass, this.#attempt.codec),
     };
-    addFailAsChanged(members.step, replay);
+    addFailAsChanged(members.step, pass);
     return members as DurableMembers;
   }
 }
@@ -327,10 +327,10 @@ export class DurableAttempt {
  * Lets `reeve/ai` fail the task with `step_changed` when its own records show that the code has changed. The symbol is
  * global because `reeve/ai` may come from another copy of this package.
  */
-function addFailAsChanged(step: object, replay: Replay): void {
+function addFailAsChanged(step: object, pass: DurablePass): void {
   Reflect.set(step, Symbol.for('reeve.step.fail-as-changed'), (message: string) => {
     const error = misuse('step_changed', message);
-    replay.fail(error);
+    pass.fail(error);
     throw error;
   });
 }
@@ -344,8 +344,8 @@ export function createPace(journal: Journal): Pace {
 }
 
 /** Builds the error of a cancelled task, and includes any error that its clean-up ended with. */
-function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
-  const { interruption } = replay;
+function toCancelledError(end: PassEnd, pass: DurablePass): AttemptError {
+  const { interruption } = pass;
   const { code, message } = abortError('cancelled');
   const endError = 'error' in end ? end.error : undefined;
   const error = interruption.delivered.aborted ? endError : undefined;
@@ -354,7 +354,7 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
       end.kind === 'threw' && !isInterruption(end.error)
         ? ` (its handler threw: ${toErrorDetail(end.error).message})`
         : '';
-    const abandoned = replay.isAbandoned ? ABANDONED_NOTE : '';
+    const abandoned = pass.isAbandoned ? ABANDONED_NOTE : '';
     return new AttemptError(toFailure({ code, message: message + thrown + abandoned }));
   }
   const cause = toErrorDetail(error);
@@ -364,9 +364,9 @@ function toCancelledError(end: ReplayEnd, replay: Replay): AttemptError {
 }
 
 /** Names the calls that the interruption has left in doubt. A refused one may have been a clean-up, and so counts as a failed undo. */
-function withNotes(verdict: AttemptError, replay: Replay): AttemptError {
+function withNotes(verdict: AttemptError, pass: DurablePass): AttemptError {
   const { failure } = verdict;
-  const [cutOff, refused] = [describeCutOff(replay), describeRefused(replay)];
+  const [cutOff, refused] = [describeCutOff(pass), describeRefused(pass)];
   if (cutOff + refused === '') return verdict;
   const message = toClause(failure.error.message) + cutOff + refused;
   return new AttemptError({
@@ -375,7 +375,7 @@ function withNotes(verdict: AttemptError, replay: Replay): AttemptError {
   });
 }
 
-function describeCutOff({ entries }: Replay): string {
+function describeCutOff({ entries }: DurablePass): string {
   const steps = readCalls(entries.all)
     .filter(
       (call) => call.kind === 'step' && call.state === 'interrupted' && call.undo === undefined && isInPlace(call),
@@ -384,12 +384,12 @@ function describeCutOff({ entries }: Replay): string {
   return steps.length === 0 ? '' : `; ${formatNames(steps)} may have had an effect, which no undo reverses`;
 }
 
-function describeRefused({ interruption: { refused } }: Replay): string {
+function describeRefused({ interruption: { refused } }: DurablePass): string {
   if (refused.length === 0) return '';
   return `; ${formatNames(refused.map(describeStep))} did not run afterwards. A clean-up needs cancellable: false, or detach`;
 }
 
-function toLimitError(end: ReplayEnd, limit: TaskError, { isAbandoned }: Replay): AttemptError {
+function toLimitError(end: PassEnd, limit: TaskError, { isAbandoned }: DurablePass): AttemptError {
   const error = 'error' in end ? end.error : undefined;
   const isIncomplete = error instanceof StepFailedError || error instanceof MisuseError;
   const note = isIncomplete ? ` The task's clean-up did not complete. ${toTaskError(error).message}` : '';

@@ -33,7 +33,7 @@ import { ChildWaits } from './child-waits.ts';
 import { FailedUndos } from './failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
 import { misuse } from './misuse-error.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 import { settleItems } from './settle-items.ts';
 import { StepExecution } from './step-execution.ts';
 import { findChildId, type ParentPass, toUndoOptions, undoChild } from './undoable-child.ts';
@@ -79,23 +79,23 @@ export class DurableChildren {
   readonly #keys = new Set<string>();
 
   constructor(options: ParentPass) {
-    const { replay } = options;
-    const now = replay.journal.now();
-    const hasOverdueWait = replay.entries.all.some(
+    const { pass } = options;
+    const now = pass.journal.now();
+    const hasOverdueWait = pass.entries.all.some(
       ({ kind, state, wakeAt = Number.POSITIVE_INFINITY }) =>
         state === 'pending' && (kind === 'signal' || wakeAt <= now),
     );
-    const waits = new ChildWaits(replay, options.submitter);
-    const failedUndos = new FailedUndos(replay);
-    const [log, outcomes] = [new ChildLog(replay), new ChildOutcomes(replay)];
+    const waits = new ChildWaits(pass, options.submitter);
+    const failedUndos = new FailedUndos(pass);
+    const [log, outcomes] = [new ChildLog(pass), new ChildOutcomes(pass)];
     this.#parent = { ...options, log, outcomes, waits, failedUndos, hasOverdueWait };
   }
 
   /** Whether no earlier attempt can have received the latest outcome, if that is about a child and had no record. */
   async isNewOutcome(loadedAt: number): Promise<boolean | undefined> {
-    const { outcomes, replay, submitter } = this.#parent;
+    const { outcomes, pass, submitter } = this.#parent;
     const { order, value, at } = outcomes.lastPlaced ?? {};
-    if (order !== replay.order.latest.order) return undefined;
+    if (order !== pass.order.latest.order) return undefined;
     const placement = value as ChildPlacement | undefined;
     if (at === undefined) return placement?.how === 'submitted' && placement.isReplayed !== true;
     const activity = (await submitter.call({ do: 'read_activity', knownKeys: [...this.#keys] })) as ChildActivity;
@@ -110,13 +110,13 @@ export class DurableChildren {
    */
   submit(call: Call, { handler, payload, options: passed }: SubmitRequest): Promise<DurableChild> {
     const options = passed ?? ({} as DurableChildOptions);
-    const { replay, outcomes, steps, log } = this.#parent;
+    const { pass, outcomes, steps, log } = this.#parent;
     const { detach = false, repeatable = false, undo, ...given } = options;
     const handlerName = typeof handler === 'string' ? handler : handler?.name;
     const childKey = this.#claim(given.childKey, handlerName);
     checkFlags(toChildLabel(childKey), { detach, repeatable });
     if (undo !== undefined) steps.addUndo(toChildEntryName(childKey), toUndoOptions(handler, options));
-    if (replay.over.aborted) return replay.interruption.hold(call);
+    if (pass.over.aborted) return pass.interruption.hold(call);
     const record = log.open(call, childKey, { repeatable, hasUndo: undo !== undefined });
     const key = toRunKey(childKey, record.generation);
     if (key !== childKey) this.#keys.add(key);
@@ -124,20 +124,20 @@ export class DurableChildren {
     // The submit may wait for its turn, while the handler changes its objects.
     const taken = { payload: copyArgument(payload), options: copyArgument({ ...given, childKey: key }) };
     const submission = { handler, ...taken, attached: !detach };
-    const place = () => request(replay, () => this.#place(key, submission, record.begin()));
-    const stop = detach ? replay.over : replay.overOrHalted;
-    const isHeld = () => replay.discarded.isAhead && record.state === 'unknown' && !repeatable && !call.isLate;
+    const place = () => request(pass, () => this.#place(key, submission, record.begin()));
+    const stop = detach ? pass.over : pass.overOrHalted;
+    const isHeld = () => pass.discarded.isAhead && record.state === 'unknown' && !repeatable && !call.isLate;
     const admit = async () => {
       // A crash may have lost the mark of a submit that has happened.
-      if (record.state === 'unknown' && (await request(replay, () => hasChild(this.#parent, key)))) return place();
-      await replay.gate.enter(stop);
-      if (isHeld()) await replay.discarded.admit(toChildEntryName(childKey), stop);
+      if (record.state === 'unknown' && (await request(pass, () => hasChild(this.#parent, key)))) return place();
+      await pass.barrier.enter(stop);
+      if (isHeld()) await pass.discarded.admit(toChildEntryName(childKey), stop);
       if (!stop.aborted) return place();
-      if (call.isLate) replay.interruption.refused.push(toChildEntryName(childKey));
+      if (call.isLate) pass.interruption.refused.push(toChildEntryName(childKey));
       return undefined;
     };
     const fetch = ({ isRecorded }: KnownOutcome) =>
-      isRecorded || record.state === 'begun' || (replay.gate.isOpen && !isHeld() && !stop.aborted) ? place() : admit();
+      isRecorded || record.state === 'begun' || (pass.barrier.isOpen && !isHeld() && !stop.aborted) ? place() : admit();
     const onPlaced = ({ order, hasFailed }: Placed) => (hasFailed ? log.receive([childKey], order) : undefined);
     const { encryptionKeyId: parentKeyId } = this.#parent;
     const hasOwnCipher = parentKeyId !== undefined && (given.encryptionKeyId ?? parentKeyId) !== parentKeyId;
@@ -151,33 +151,33 @@ export class DurableChildren {
     submission: Submission,
     begun: Promise<void> | undefined,
   ): Promise<Fetched<ChildPlacement>> {
-    const { replay, submitter } = this.#parent;
+    const { pass, submitter } = this.#parent;
     if (begun !== undefined) await begun;
     const name = JOIN_PREFIX + key;
-    let value = replay.entries.find(name)?.value as ChildPlacement | undefined;
+    let value = pass.entries.find(name)?.value as ChildPlacement | undefined;
     if (value !== undefined) return { value };
     try {
       value = await submitter.place(submission);
     } catch (error) {
       value = await this.#findSubmitted(key, error);
     }
-    if (value.how === 'joined') await recordValue(replay, { name, state: 'succeeded', value });
+    if (value.how === 'joined') await recordValue(pass, { name, state: 'succeeded', value });
     return { value };
   }
 
   async all(items: readonly unknown[]): Promise<unknown[]> {
-    const { replay, log } = this.#parent;
-    replay.refuseInsideStep('all()');
+    const { pass, log } = this.#parent;
+    pass.refuseInsideStep('all()');
     if (!Array.isArray(items)) {
       throw misuse('step_invalid', 'all() requires a list of child tasks or steps, as in all([first, second]).');
     }
-    const isLate = replay.isCleaningUp;
-    const settled = await replay.expose(settleItems(items, checkItem));
+    const isLate = pass.isCleaningUp;
+    const settled = await pass.expose(settleItems(items, checkItem));
     const children = settled.flatMap((item) =>
       item.status === 'fulfilled' && item.value instanceof DurableChild ? [item.value] : [],
     );
     const statuses: Statuses =
-      children.length === 0 ? {} : await replay.track('wait', (call) => this.#awaitAll({ ...call, isLate }, children));
+      children.length === 0 ? {} : await pass.track('wait', (call) => this.#awaitAll({ ...call, isLate }, children));
     try {
       return settled.map((item) => {
         if (item.status === 'rejected') throw item.reason;
@@ -187,8 +187,8 @@ export class DurableChildren {
       });
     } catch (error) {
       // The handler gets only the first failure, so its error stands for all of them.
-      const steps = settled.flatMap((item) => (item.status === 'rejected' ? replay.failures.find(item.reason) : []));
-      replay.failures.add(error, [
+      const steps = settled.flatMap((item) => (item.status === 'rejected' ? pass.failures.find(item.reason) : []));
+      pass.failures.add(error, [
         ...new Set([...steps, ...children.flatMap(({ childKey }) => log.findFailure(childKey) ?? [])]),
       ]);
       throw error;
@@ -237,7 +237,7 @@ export class DurableChildren {
 
   /** @throws MisuseError */
   #claim(key: unknown, handler: unknown): string {
-    this.#parent.replay.refuseInsideStep(`submit(${quoteValue(handler)})`);
+    this.#parent.pass.refuseInsideStep(`submit(${quoteValue(handler)})`);
     if (typeof key !== 'string' || key === '') {
       throw misuse(
         'step_invalid',
@@ -251,7 +251,7 @@ export class DurableChildren {
       );
     }
     this.#keys.add(key);
-    this.#parent.replay.onCall?.(toChildLabel(key));
+    this.#parent.pass.onCall?.(toChildLabel(key));
     return key;
   }
 }
@@ -277,23 +277,23 @@ class DurableChild extends ChildTask<unknown> {
   }
 
   override finished(options?: CallLimits): Promise<TaskStatus> {
-    return this.#parent.replay.expose(this.#awaitStatus(options).then((status) => this.#decode(status)));
+    return this.#parent.pass.expose(this.#awaitStatus(options).then((status) => this.#decode(status)));
   }
 
   override result(options?: CallLimits): Promise<unknown> {
-    return this.#parent.replay.expose(this.#awaitStatus(options).then((status) => this.unwrap(status)));
+    return this.#parent.pass.expose(this.#awaitStatus(options).then((status) => this.unwrap(status)));
   }
 
   /** Returns the result, or throws the failure. If an undo in the child is open, the run fails, so that no fallback starts. */
   unwrap(status: TaskStatus): unknown {
-    const { replay, log } = this.#parent;
+    const { pass, log } = this.#parent;
     try {
       return unwrapResult(this.taskId, this.#decode(status));
     } catch (error) {
-      replay.failures.add(error, [log.findFailure(this.childKey) ?? replay.order.lastDelivered]);
-      const isOpen = status.error?.undoFailed === true && !this.joined && !replay.overOrHalted.aborted;
-      if (isOpen && !replay.gate.isBehind && !replay.collectsUndos)
-        replay.fail(new AttemptError(toFailure(toTaskError(error), 'never')));
+      pass.failures.add(error, [log.findFailure(this.childKey) ?? pass.order.lastDelivered]);
+      const isOpen = status.error?.undoFailed === true && !this.joined && !pass.overOrHalted.aborted;
+      if (isOpen && !pass.barrier.isBehind && !pass.collectsUndos)
+        pass.fail(new AttemptError(toFailure(toTaskError(error), 'never')));
       throw error;
     }
   }
@@ -304,11 +304,11 @@ class DurableChild extends ChildTask<unknown> {
 
   /** Undoes the failed child, if it has an `undo` and no `commit()` has followed its submit. */
   async undo(): Promise<void> {
-    const { replay, steps } = this.#parent;
-    const entry = replay.entries.find(toChildEntryName(this.childKey));
-    const undo = entry?.undoable && !replay.collectsUndos ? steps.findUndo(entry.name) : undefined;
+    const { pass, steps } = this.#parent;
+    const entry = pass.entries.find(toChildEntryName(this.childKey));
+    const undo = entry?.undoable && !pass.collectsUndos ? steps.findUndo(entry.name) : undefined;
     if (entry === undefined || undo === undefined) return;
-    if ((entry.order ?? 0) <= (listCommits(replay.entries.all).at(-1) ?? -1)) return;
+    if ((entry.order ?? 0) <= (listCommits(pass.entries.all).at(-1) ?? -1)) return;
     this.#undoing ??= undoChild(this.#parent, { entry, taskId: this.taskId, undo }).then((undone) =>
       steps.requireUndone(undone, entry.name, undefined),
     );
@@ -331,31 +331,31 @@ class DurableChild extends ChildTask<unknown> {
 
   /** Resolves to undefined if the parent's cancellation or the end of the pass interrupts the wait. */
   async readStatus(wanted: StatusRequest): Promise<TaskStatus | undefined> {
-    const { replay } = this.#parent;
+    const { pass } = this.#parent;
     const name = JOINED_STATUS_PREFIX + this.key;
-    const recorded = replay.entries.find(name)?.value as TaskStatus | undefined;
+    const recorded = pass.entries.find(name)?.value as TaskStatus | undefined;
     if (recorded !== undefined) return recorded;
-    if (replay.over.aborted) return undefined;
+    if (pass.over.aborted) return undefined;
     const { failure } = wanted;
     if (failure !== undefined)
-      return restoreStatus(failure, (await request(replay, () => this.readStoredReport())).status);
+      return restoreStatus(failure, (await request(pass, () => this.readStoredReport())).status);
     const status = await this.#fetchStatus(wanted);
-    if (status === undefined || replay.over.aborted) return undefined;
+    if (status === undefined || pass.over.aborted) return undefined;
     const state = status.outcome === 'succeeded' ? 'succeeded' : 'failed';
-    if (this.joined) await request(replay, () => recordValue(replay, { name, state, value: status }));
+    if (this.joined) await request(pass, () => recordValue(pass, { name, state, value: status }));
     // A failed undo in a joined task is for that task's submitter to resolve, not for this parent.
     const record = this.joined ? undefined : this.#parent.failedUndos.planRecord(this.taskId, this.key, status);
-    if (record !== undefined) await request(replay, record);
+    if (record !== undefined) await request(pass, record);
     // A failure is recorded with the order of outcomes, and a retry of the child may replace it.
     if (this.#keys.hasOwnCipher && !this.joined && state === 'succeeded')
-      await request(replay, () => recordValue(replay, { name, state, value: status }));
+      await request(pass, () => recordValue(pass, { name, state, value: status }));
     return status;
   }
 
   #awaitStatus(options: CallLimits | undefined): Promise<TaskStatus> {
-    const { replay, outcomes, log } = this.#parent;
-    return replay.track('wait', async (call) => {
-      replay.refuseInsideStep(`The wait for child ${quoteValue(this.key)}`);
+    const { pass, outcomes, log } = this.#parent;
+    return pass.track('wait', async (call) => {
+      pass.refuseInsideStep(`The wait for child ${quoteValue(this.key)}`);
       const { timeoutMs, signal } = takeOptions(options, 'the wait for a child');
       if (timeoutMs !== undefined || signal !== undefined) {
         throw misuse(
@@ -378,18 +378,18 @@ class DurableChild extends ChildTask<unknown> {
   }
 
   async #fetchStatus({ call, isRecorded, group }: StatusRequest): Promise<TaskStatus | undefined> {
-    const { replay, hasOverdueWait } = this.#parent;
-    const { journal, suspender } = replay;
-    const { signal: stop } = call.isLate ? replay.over : replay.overOrHalted;
+    const { pass, hasOverdueWait } = this.#parent;
+    const { journal, suspender } = pass;
+    const { signal: stop } = call.isLate ? pass.over : pass.overOrHalted;
     // Read the status at once instead of waiting if the parent is cancelled or has an overdue timer: a child that
     // finished before either must still be delivered first.
     const isUrgent = stop.aborted || (hasOverdueWait && !isRecorded);
-    let status = isUrgent ? await request(replay, async () => (await this.readStoredReport()).status) : undefined;
+    let status = isUrgent ? await request(pass, async () => (await this.readStoredReport()).status) : undefined;
     if (status === undefined && !stop.aborted) {
       status = await this.#wait(group, stop);
       // The cancellation ended the wait. Read the status once more: an earlier pass may have received it without a
       // record.
-      if (status === undefined && !replay.over.aborted) return this.#fetchStatus({ call, isRecorded });
+      if (status === undefined && !pass.over.aborted) return this.#fetchStatus({ call, isRecorded });
     }
     if (status === undefined || call.isLate || findCanceller(status) !== 'parent') return status;
     await suspender.work(() => journal.wait({ until: journal.now() + CANCELLATION_NOTICE_MS }, stop));
@@ -400,9 +400,9 @@ class DurableChild extends ChildTask<unknown> {
     const ended = deferred<TaskStatus | undefined>();
     const unsubscribe = onAbort(stop, () => ended.resolve(undefined));
     this.awaitStoredStatus().then(ended.resolve, ended.reject);
-    const { replay, waits } = this.#parent;
+    const { pass, waits } = this.#parent;
     waits.add(this.taskId);
-    return replay.suspender.wait({ taskId: this.taskId, group }, ended.promise).finally(() => {
+    return pass.suspender.wait({ taskId: this.taskId, group }, ended.promise).finally(() => {
       unsubscribe();
       waits.remove(this.taskId);
     });
@@ -413,14 +413,14 @@ class DurableChild extends ChildTask<unknown> {
    * skips it.
    */
   #change(verb: string, change: () => Promise<void>): Promise<void> {
-    const { replay, outcomes } = this.#parent;
-    if (StepExecution.findCaller(replay) !== undefined) return change();
+    const { pass, outcomes } = this.#parent;
+    if (StepExecution.findCaller(pass) !== undefined) return change();
     const fetch = async () => {
-      if (!replay.gate.isOpen) await replay.gate.enter(replay.over);
-      return replay.over.aborted ? undefined : request(replay, async () => ({ value: await change() }));
+      if (!pass.barrier.isOpen) await pass.barrier.enter(pass.over);
+      return pass.over.aborted ? undefined : request(pass, async () => ({ value: await change() }));
     };
     const subject = `${verb} ${this.key}`;
-    return replay.expose(replay.track('work', (call) => outcomes.settle(call, { subject, kind: 'change', fetch })));
+    return pass.expose(pass.track('work', (call) => outcomes.settle(call, { subject, kind: 'change', fetch })));
   }
 }
 
@@ -446,7 +446,7 @@ async function hasChild(parent: Parent, key: string): Promise<boolean> {
 }
 
 /** Runs a short request to the worker, during which the task is not suspended. */
-function request<T>({ suspender, order }: Replay, send: () => Promise<T>): Promise<T> {
+function request<T>({ suspender, order }: DurablePass, send: () => Promise<T>): Promise<T> {
   return suspender.work(() => order.request(send));
 }
 
@@ -468,7 +468,7 @@ function checkItem(value: unknown): void {
 
 /** @throws MisuseError */
 async function recordValue(
-  { entries, journal }: Replay,
+  { entries, journal }: DurablePass,
   entry: Pick<JournalEntry, 'name' | 'state' | 'value'>,
 ): Promise<void> {
   if (entries.open(entry.name, 'step') !== undefined) return;

@@ -21,7 +21,7 @@ import type { StepHold } from './journal.ts';
 import { toHash } from './journal-table.ts';
 import { type MisuseCode, MisuseError, misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 import { type StepEnd, StepExecution } from './step-execution.ts';
 import { StepLogBudget, toTryLog } from './step-logs.ts';
 
@@ -98,45 +98,45 @@ export class DurableSteps {
   readonly #undoable = new Map<string, StepOptions>();
   /** The steps whose function this pass has called. */
   readonly #tried = new Set<string>();
-  readonly #replay: Replay;
+  readonly #pass: DurablePass;
   readonly #options: DurableStepsOptions;
   #logBudget: StepLogBudget | undefined;
 
-  constructor(replay: Replay, options: DurableStepsOptions) {
-    this.#replay = replay;
+  constructor(pass: DurablePass, options: DurableStepsOptions) {
+    this.#pass = pass;
     this.#options = options;
   }
 
   async run(call: Call, request: StepRequest): Promise<unknown> {
-    const replay = this.#replay;
+    const pass = this.#pass;
     const { name } = request;
     checkName(name, "step('charge', () => charge(order))");
-    replay.claim(name);
+    pass.claim(name);
     const recorded = this.#open(call, request);
     if (typeof request.options?.undo === 'function') this.addUndo(name, request.options);
     const isNew = recorded?.after === undefined;
     const isFinal = recorded !== undefined && recorded.state !== 'pending';
     const { entry, turn, unstored } = isFinal ? { entry: recorded } : await this.#start(call, request, recorded);
     if (entry.state === 'pending' || isInterrupted(entry)) {
-      if (call.isLate) replay.interruption.refused.push(name);
+      if (call.isLate) pass.interruption.refused.push(name);
       const isIdle = isNew && !this.#tried.has(name) && entry.failures === undefined;
-      return replay.interruption.hold(call, isIdle ? { ...entry, wasIdle: true } : entry);
+      return pass.interruption.hold(call, isIdle ? { ...entry, wasIdle: true } : entry);
     }
-    const place = entry.kept ? undefined : (turn ?? replay.order.claim(entry.order ?? UNNUMBERED, entry.finishedAt));
+    const place = entry.kept ? undefined : (turn ?? pass.order.claim(entry.order ?? UNNUMBERED, entry.finishedAt));
     const settling = this.#settleUndo(entry, unstored);
     if (settling !== undefined) await dropOnError(place, settling);
-    await (place?.wait() ?? replay.place(call, replay.entries.find(name) ?? entry));
+    await (place?.wait() ?? pass.place(call, pass.entries.find(name) ?? entry));
     this.#noteRecorded(call, entry);
     if (entry.state === 'succeeded') return this.#options.attempt.codec.decode(entry.value, 'result');
     const { code = 'step_failed', message = '' } = entry.error ?? {};
     if (code !== 'step_failed') throw misuse(code as MisuseCode, message);
     const error = toStepFailedError(entry);
-    replay.noteFailure(error);
+    pass.noteFailure(error);
     throw error;
   }
 
   async #start(call: Call, request: StepRequest, recorded: JournalEntry | undefined): Promise<Tried> {
-    const replay = this.#replay;
+    const pass = this.#pass;
     const step = this.#toStep(request);
     const { repeatable: _, ...stored }: Partial<JournalEntry> = recorded ?? {};
     const first: JournalEntry = {
@@ -146,15 +146,15 @@ export class DurableSteps {
       after: call.after,
       ...stored,
       ...(request.options?.repeatable === true && { repeatable: true }),
-      startedAt: recorded?.failures === undefined ? replay.journal.now() : recorded.startedAt,
+      startedAt: recorded?.failures === undefined ? pass.journal.now() : recorded.startedAt,
     };
-    const stop = step.isCancellable ? replay.overOrHalted : replay.over;
-    if (!replay.gate.isOpen) await replay.gate.enter(stop);
-    if (replay.discarded.isAhead && !call.isLate && !first.repeatable && isUntried(recorded))
-      await replay.discarded.admit(first.name, stop);
+    const stop = step.isCancellable ? pass.overOrHalted : pass.over;
+    if (!pass.barrier.isOpen) await pass.barrier.enter(stop);
+    if (pass.discarded.isAhead && !call.isLate && !first.repeatable && isUntried(recorded))
+      await pass.discarded.admit(first.name, stop);
     if (!call.isLate || step.isCancellable) return this.#complete(step, first);
     // Report a clean-up step before it runs, so that the worker can name it as unfinished if it crashes the process.
-    await replay.suspender.work(() => this.#reportCleanUp(first));
+    await pass.suspender.work(() => this.#reportCleanUp(first));
     const tried = await this.#complete(step, first);
     void this.#reportCleanUp(tried.entry);
     return tried;
@@ -162,7 +162,7 @@ export class DurableSteps {
 
   /** Before the handler gets an outcome, undoes a failure, or records that a deployment has given a success an `undo`. */
   #settleUndo(entry: JournalEntry, unstored: unknown): Promise<unknown> | undefined {
-    const { entries, suspender, collectsUndos } = this.#replay;
+    const { entries, suspender, collectsUndos } = this.#pass;
     if (!this.hasUndo(entry.name) || collectsUndos) return undefined;
     if (entry.state === 'succeeded')
       return entry.undoable ? undefined : suspender.work(() => entries.record({ ...entry, undoable: true }));
@@ -176,14 +176,14 @@ export class DurableSteps {
   async requireUndone({ state }: JournalEntry, name: string, error: TaskError | undefined): Promise<void> {
     if (state === 'succeeded') return;
     const message = `The ${describeStep(name)} failed${error === undefined ? '' : `: ${error.message}`}`;
-    this.#replay.fail(new AttemptError(toFailure({ ...error, code: 'step_failed', message }, 'never')));
+    this.#pass.fail(new AttemptError(toFailure({ ...error, code: 'step_failed', message }, 'never')));
     await new Promise(() => {});
   }
 
   /** Spares later steps their first write, if this one shows for good that the handler has built on the latest failure. */
   #noteRecorded({ after }: Call, { undoable, repeatable }: JournalEntry): void {
-    const replay = this.#replay;
-    if (!undoable && !repeatable && after >= (replay.unfollowedFailure ?? 0)) replay.unfollowedFailure = undefined;
+    const pass = this.#pass;
+    if (!undoable && !repeatable && after >= (pass.unfollowedFailure ?? 0)) pass.unfollowedFailure = undefined;
   }
 
   addUndo(name: string, options: StepOptions): void {
@@ -208,7 +208,7 @@ export class DurableSteps {
     { run, policy }: Undo,
     { result, unstored, stepKey = this.#toKey(done) }: UndoInput,
   ): Promise<JournalEntry> {
-    const { entries, journal } = this.#replay;
+    const { entries, journal } = this.#pass;
     const { name: undoes, generation } = done;
     const name = toUndoName(undoes);
     const fresh = { name, kind: 'step', state: 'pending', undoes, ...(generation && { generation }) } as const;
@@ -222,11 +222,11 @@ export class DurableSteps {
   /** @throws MisuseError */
   #open(call: Call, { name, options }: StepRequest): JournalEntry | undefined {
     const purpose = call.isLate ? 'clean-up' : options?.cancellable === false ? 'protected' : 'work';
-    return this.#replay.entries.open(name, 'step', purpose);
+    return this.#pass.entries.open(name, 'step', purpose);
   }
 
   async #reportCleanUp({ name, state, error }: JournalEntry): Promise<void> {
-    await this.#replay.journal.reportCleanUp?.({ name, state, ...(error && { error }) });
+    await this.#pass.journal.reportCleanUp?.({ name, state, ...(error && { error }) });
   }
 
   /** @throws MisuseError */
@@ -237,36 +237,36 @@ export class DurableSteps {
     }
     const policy = toStepPolicy(name, options, this.#options.retry);
     const isUndoable = options.undo !== undefined;
-    const mayBeReaction = !policy.cancellable || this.#replay.unfollowedFailure !== undefined;
+    const mayBeReaction = !policy.cancellable || this.#pass.unfollowedFailure !== undefined;
     const isAnnounced = isUndoable || (mayBeReaction && options.repeatable !== true);
     return { run, policy, isCancellable: policy.cancellable, isUndoable, isAnnounced };
   }
 
   /** Tries the step until it is final. Its entry is still `pending` if a cancellation or the end of the pass came first. */
   async #complete(step: Step, first: JournalEntry): Promise<Tried> {
-    const replay = this.#replay;
-    const { journal, suspender } = replay;
-    const stop = step.isCancellable ? replay.overOrHalted : replay.over;
-    if (!step.isCancellable) replay.protectedSteps.add(first.name);
+    const pass = this.#pass;
+    const { journal, suspender } = pass;
+    const stop = step.isCancellable ? pass.overOrHalted : pass.over;
+    if (!step.isCancellable) pass.protectedSteps.add(first.name);
     const { limits } = step.policy;
     // Let the events that occurred during the backoff or the wait for limits take their places first, or a quick try
     // would be delivered before them.
-    if (first.wakeAt !== undefined || limits !== undefined) await replay.order.catchUp();
+    if (first.wakeAt !== undefined || limits !== undefined) await pass.order.catchUp();
     let tried: Tried = { entry: first };
     while (tried.entry.state === 'pending' && !stop.aborted) {
       const { entry } = tried;
       if ((entry.wakeAt ?? 0) > journal.now())
-        await replay.waits.idle(
+        await pass.waits.idle(
           { until: entry.wakeAt, ...(entry.failures !== undefined && { retriesStep: true }) },
           stop.signal,
         );
-      else if (replay.isHandingOver)
+      else if (pass.isHandingOver)
         await suspender.wait({ until: journal.now() }, new Promise<void>((resolve) => onAbort(stop.signal, resolve)));
       else if (limits === undefined)
         tried = await suspender.work(() => this.#advanceInSlot(step, { entry, stop: stop.signal }));
       else tried = await this.#advanceWithin(limits, { step, entry, stop: stop.signal });
     }
-    replay.protectedSteps.delete(first.name);
+    pass.protectedSteps.delete(first.name);
     return tried;
   }
 
@@ -275,7 +275,7 @@ export class DurableSteps {
     limits: NonNullable<StepPolicy['limits']>,
     { step, entry, stop }: { step: Step; entry: JournalEntry; stop: AbortSignal },
   ): Promise<Tried> {
-    const { admission, suspender } = this.#replay;
+    const { admission, suspender } = this.#pass;
     const admitted = await admission.acquire({ step: entry.name, ...limits }, stop);
     if (admitted === undefined) return { entry };
     const { permit, ...wait } = admitted;
@@ -304,12 +304,12 @@ export class DurableSteps {
 
   /** Defers the task, which may have to wait for other steps. Returns when the delay of `thrown` ends. */
   #defer(deferral: unknown, thrown: unknown): number {
-    const { journal } = this.#replay;
+    const { journal } = this.#pass;
     const { tryAfterMs } = toHandlerFailure(thrown);
     const dueAt = tryAfterMs === undefined ? undefined : journal.now() + Math.min(tryAfterMs, DEFERRAL_MS_MAX);
     const hold = this.#findHold(thrown);
     if (hold !== undefined) journal.permits?.hold(hold);
-    this.#replay.defer(deferral, dueAt);
+    this.#pass.defer(deferral, dueAt);
     return dueAt ?? journal.now() + this.#drawDeferralMs();
   }
 
@@ -318,10 +318,10 @@ export class DurableSteps {
    * deferral takes the delay over, so that `start()` can skip it.
    */
   async #keepDelay(entry: JournalEntry, wakeAt: number): Promise<JournalEntry> {
-    const { entries, over } = this.#replay;
+    const { entries, over } = this.#pass;
     const delayed = await entries.record({ ...entry, wakeAt });
     if (!over.aborted) await once(over.signal, 'abort');
-    return this.#replay.isDeferred ? entries.record(entry) : delayed;
+    return this.#pass.isDeferred ? entries.record(entry) : delayed;
   }
 
   /** Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. */
@@ -339,30 +339,30 @@ export class DurableSteps {
   /** An attempt that has lent its slot during a wait runs no step until it has one again. */
   #advanceInSlot(step: Step, { entry, stop }: { entry: JournalEntry; stop: AbortSignal }): Promise<Tried> {
     const advance = () => this.#advance(step, entry);
-    const isStopped = () => stop.aborted || this.#replay.isHandingOver;
+    const isStopped = () => stop.aborted || this.#pass.isHandingOver;
     return this.#options.attempt.resuming?.then(() => (isStopped() ? { entry } : advance())) ?? advance();
   }
 
   async #advance(step: Step, entry: JournalEntry): Promise<Tried> {
-    const replay = this.#replay;
-    const stored = step.isAnnounced ? replay.entries.find(entry.name) : entry;
+    const pass = this.#pass;
+    const stored = step.isAnnounced ? pass.entries.find(entry.name) : entry;
     const isStored = stored !== undefined && stored.after === entry.after && (!step.isUndoable || stored.undoable);
     if (isStored) return this.#try(step, entry);
-    const begun = await replay.entries.record(step.isUndoable ? { ...entry, undoable: true } : entry);
-    const stop = step.isCancellable ? replay.overOrHalted : replay.over;
-    if (!stop.aborted && !replay.isHandingOver) return this.#try(step, begun);
-    return { entry: step.isUndoable ? await replay.entries.record(entry) : begun };
+    const begun = await pass.entries.record(step.isUndoable ? { ...entry, undoable: true } : entry);
+    const stop = step.isCancellable ? pass.overOrHalted : pass.over;
+    if (!stop.aborted && !pass.isHandingOver) return this.#try(step, begun);
+    return { entry: step.isUndoable ? await pass.entries.record(entry) : begun };
   }
 
   /** Executes the step once, and records the outcome. Its entry stays `pending` if the execution was interrupted. */
   async #try(step: Step, entry: JournalEntry): Promise<Tried> {
-    const replay = this.#replay;
-    const { journal, host } = replay;
+    const pass = this.#pass;
+    const { journal, host } = pass;
     const { name } = entry;
     const { policy, waitedMs } = step;
     const begun = { startedAt: journal.now(), ...(waitedMs !== undefined && { waitedMs }) };
     const execution = new StepExecution({
-      owners: [replay, replay.undoesFor],
+      owners: [pass, pass.undoesFor],
       name,
       isCancellable: step.isCancellable,
       timeoutMs: policy.timeoutMs,
@@ -381,17 +381,17 @@ export class DurableSteps {
     // A recorded step never runs again, so its chunks are stored first.
     const failure = attempt.streams && (await attempt.streams.flush());
     if (failure !== undefined && failure.error.code !== 'stream_limit') {
-      replay.fail(new AttemptError(failure));
+      pass.fail(new AttemptError(failure));
       return { entry };
     }
     // A stream has reached its limit. That interrupts the handler, but a clean-up step continues and only loses its
     // chunks.
-    if (failure !== undefined && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, failure.error);
+    if (failure !== undefined && !pass.isCleaningUp) return this.#stopAtLimit(step, entry, failure.error);
     if (end.kind === 'threw' && end.error instanceof MisuseError && entry.undoes === undefined) throw end.error;
     const { stopError } = execution;
     const returned = end.kind === 'returned' && step.isUndoable ? end.value : undefined;
     // A step that was told to stop has no result: a streaming client returns partial output then. Only its undo gets that.
-    if (step.isCancellable && replay.isCancelled) return { entry: withUndoResult(entry, returned, attempt.codec) };
+    if (step.isCancellable && pass.isCancelled) return { entry: withUndoResult(entry, returned, attempt.codec) };
     if (stopError?.code === 'timed_out') {
       const timeout = { thrown: toTimeoutError(stopError), step, execution, begun };
       return {
@@ -425,19 +425,19 @@ export class DurableSteps {
       ...(failures !== undefined && { failures }),
       ...(failedTries && { failedTries }),
       ...(hasDetails && { lastTry: { ...begun, ...(log !== undefined && { log }) } }),
-      finishedAt: this.#replay.journal.now(),
+      finishedAt: this.#pass.journal.now(),
     });
   }
 
   #takeLog({ output }: StepExecution): string | undefined {
     if (output === undefined) return undefined;
-    this.#logBudget ??= new StepLogBudget(this.#replay.entries.all);
+    this.#logBudget ??= new StepLogBudget(this.#pass.entries.all);
     return this.#logBudget.take(output);
   }
 
   /** Interrupts the step, even if a cancellation would not. @throws MisuseError */
   #stopAtLimit(step: Step, entry: JournalEntry, limit: TaskError): Tried {
-    this.#replay.reachLimit(limit);
+    this.#pass.reachLimit(limit);
     if (step.isCancellable) return { entry };
     throw misuse('step_limit', limit.message);
   }
@@ -453,7 +453,7 @@ export class DurableSteps {
         return execution.signal;
       },
     };
-    return this.#replay.runStep(execution, () => step.run(context));
+    return this.#pass.runStep(execution, () => step.run(context));
   }
 
   #toKey({ name, undoes = name, generation = 0 }: JournalEntry): string {
@@ -466,7 +466,7 @@ export class DurableSteps {
 
   /** The handler never receives the outcome of an undo, so that has no number. */
   #recordFinal(final: JournalEntry): Promise<Tried> {
-    const { order, entries } = this.#replay;
+    const { order, entries } = this.#pass;
     const turn = final.undoes === undefined ? order.reserve() : undefined;
     return dropOnError(turn, entries.record(turn ? { order: turn.order, ...final } : final)).then((entry) => ({
       entry,
@@ -475,7 +475,7 @@ export class DurableSteps {
   }
 
   async #recordFailure(entry: JournalEntry, { thrown, step, execution, begun }: Thrown): Promise<Tried> {
-    const replay = this.#replay;
+    const pass = this.#pass;
     const { policy } = step;
     const failure = toHandlerFailure(thrown);
     if (failure.retry === 'later') {
@@ -483,19 +483,19 @@ export class DurableSteps {
         repeat: 'repeatable',
         deferrals: this.#options.attempt.message.deferrals ?? 0,
       });
-      if (limited.retry === 'never' && !replay.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
+      if (limited.retry === 'never' && !pass.isCleaningUp) return this.#stopAtLimit(step, entry, limited.error);
       // A `RetryAfter` defers the whole task, so that its hold and the limit on deferrals apply.
       const dueAt = this.#defer(thrown, thrown);
-      return { entry: replay.isDeferred ? entry : await this.#keepDelay(entry, dueAt) };
+      return { entry: pass.isDeferred ? entry : await this.#keepDelay(entry, dueAt) };
     }
-    const now = replay.journal.now();
+    const now = pass.journal.now();
     const failures = (entry.failures ?? 0) + 1;
     const { message, stack } = failure.error;
     const trace = stack !== undefined && { stack };
     const log = execution.output && { log: toTryLog(execution.output) };
     const latest = toFailedTry(thrown, { attempt: failures, ...begun, finishedAt: now, ...trace, ...log });
     const error = { code: 'step_failed', message, ...trace, cause: latest.error };
-    const failedTries = addFailedTry(entry, latest, replay.entries.all);
+    const failedTries = addFailedTry(entry, latest, pass.entries.all);
     const result = entry.value !== undefined && { value: entry.value };
     const spares = step.guard && isCountedFailure(failure) ? addFailure(step.guard, entry.spares, now) : entry.spares;
     const tried = { ...toIdentity(entry), ...result, error, failures, failedTries, ...(spares && { spares }) };
@@ -511,7 +511,7 @@ export class DurableSteps {
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
     if (failure.holdKey !== undefined) this.#defer(new AttemptError(toDeferral(failure)), thrown);
-    return { entry: await replay.entries.record({ ...tried, state: 'pending', wakeAt }) };
+    return { entry: await pass.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
 }
 

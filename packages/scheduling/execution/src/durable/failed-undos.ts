@@ -1,6 +1,6 @@
 import { type FailedUndo, findFailedUndo, toFailedUndoName } from '@reeve/run-log';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 /**
  * One record is enough to mark the parent's error. Further ones matter only if that child is later retried with
@@ -14,7 +14,7 @@ const KEY_CHARACTERS_MAX = 200;
  * workflow above would run a fallback, and pay a second time after a refund that has failed.
  */
 export class FailedUndos {
-  readonly #replay: Replay;
+  readonly #pass: DurablePass;
   /**
    * The keys of the children submitted with an `undo`. They need no record here, because `undoChild` checks
    * them.
@@ -22,9 +22,9 @@ export class FailedUndos {
   readonly #undoable = new Set<string>();
   #count: number;
 
-  constructor(replay: Replay) {
-    this.#replay = replay;
-    this.#count = replay.entries.all.filter(findFailedUndo).length;
+  constructor(pass: DurablePass) {
+    this.#pass = pass;
+    this.#count = pass.entries.all.filter(findFailedUndo).length;
   }
 
   leaveToUndo(childKey: string): void {
@@ -35,7 +35,7 @@ export class FailedUndos {
   planRecord(taskId: TaskId, childKey: string, { error }: TaskStatus): (() => Promise<unknown>) | undefined {
     const hasFailed = error?.undoFailed === true && !this.#undoable.has(childKey);
     if (!hasFailed && this.#count === 0) return undefined;
-    const { entries, journal } = this.#replay;
+    const { entries, journal } = this.#pass;
     const name = toFailedUndoName(taskId);
     const isRecorded = entries.find(name)?.state === 'failed';
     if (hasFailed === isRecorded || (hasFailed && this.#count >= RECORDED_MAX)) return undefined;

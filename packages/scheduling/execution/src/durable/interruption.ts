@@ -9,14 +9,14 @@ import type { AttemptHost } from '../handler/running-attempt.ts';
 import type { Call } from './call.ts';
 import { ABORTED, toInterrupted } from './durable-waits.ts';
 import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
-import type { GatedReplay, ReplayGate } from './replay-gate.ts';
+import type { BarrierPass, ReplayBarrier } from './replay-gate.ts';
 import type { StepExecution } from './step-execution.ts';
 
-/** The part of a `Replay` that its interruption uses. */
-interface InterruptedReplay extends GatedReplay {
+/** The part of a `DurablePass` that its interruption uses. */
+interface InterruptedPass extends BarrierPass {
   readonly host: AttemptHost;
   readonly order: OutcomeOrder;
-  readonly gate: ReplayGate;
+  readonly barrier: ReplayBarrier;
   readonly handlerSignal: LazySignal;
   readonly runningSteps: ReadonlySet<StepExecution>;
   readonly openCalls: number;
@@ -35,7 +35,7 @@ interface InterruptedReplay extends GatedReplay {
 export class Interruption {
   /** The steps and children that the handler has called afterwards in vain, by the name of their entry. */
   readonly refused: string[] = [];
-  readonly #replay: InterruptedReplay;
+  readonly #pass: InterruptedPass;
   readonly #delivered = new LazyAbort();
   /** Resolves to the number of the interruption in the order of outcomes. */
   readonly #order = deferred<number>();
@@ -43,8 +43,8 @@ export class Interruption {
   #isBegun = false;
   #aborting: Promise<void> | undefined;
 
-  constructor(replay: InterruptedReplay) {
-    this.#replay = replay;
+  constructor(pass: InterruptedPass) {
+    this.#pass = pass;
   }
 
   get delivered(): LazySignal {
@@ -53,50 +53,50 @@ export class Interruption {
 
   /** Whether an earlier pass has delivered it. */
   get isRecorded(): boolean {
-    return this.#replay.entries.find(INTERRUPTION_ENTRY) !== undefined;
+    return this.#pass.entries.find(INTERRUPTION_ENTRY) !== undefined;
   }
 
   /** Whether the handler has noticed it, or is about to. Until then, the task can still succeed. */
   get isNoticeable(): boolean {
-    return this.isRecorded || this.#replay.entries.find(ABORT_ENTRY) !== undefined;
+    return this.isRecorded || this.#pass.entries.find(ABORT_ENTRY) !== undefined;
   }
 
   /** The error with which the task fails after its clean-up, because it has reached a limit. */
   get limit(): TaskError | undefined {
-    return this.#replay.entries.find(LIMIT_ENTRY)?.error;
+    return this.#pass.entries.find(LIMIT_ENTRY)?.error;
   }
 
   /** The entry is `failed`, so that a manual retry deletes it. */
   async recordLimit(error: TaskError): Promise<void> {
-    const { entries, journal } = this.#replay;
+    const { entries, journal } = this.#pass;
     const entry = { name: LIMIT_ENTRY, kind: 'step', state: 'failed', error, startedAt: journal.now() } as const;
     if (this.limit === undefined) await entries.record(entry);
   }
 
   /** Stops the running steps. It aborts `context.signal` too, because they may listen to that instead of their own. */
   stopSteps(): void {
-    const replay = this.#replay;
-    const running = [...replay.runningSteps].filter(({ isCancellable }) => isCancellable);
-    for (const step of running) step.stop(this.#reason, replay.host.graceMs);
-    if (running.length > 0 || replay.entries.find(ABORT_ENTRY) !== undefined)
-      this.#abortSignal().catch((error: unknown) => replay.fail(error));
+    const pass = this.#pass;
+    const running = [...pass.runningSteps].filter(({ isCancellable }) => isCancellable);
+    for (const step of running) step.stop(this.#reason, pass.host.graceMs);
+    if (running.length > 0 || pass.entries.find(ABORT_ENTRY) !== undefined)
+      this.#abortSignal().catch((error: unknown) => pass.fail(error));
   }
 
   begin(): void {
     if (this.#isBegun) return;
     this.#isBegun = true;
-    Promise.all([this.#interrupt(), this.#endWhenStuck()]).catch((error: unknown) => this.#replay.fail(error));
+    Promise.all([this.#interrupt(), this.#endWhenStuck()]).catch((error: unknown) => this.#pass.fail(error));
   }
 
   /** Ends a call that the cancellation or the end of the pass has interrupted. Records that in `entry`. */
   async hold(call: Call, entry?: JournalEntry): Promise<never> {
-    const { over, order, suspender, entries, journal, gate } = this.#replay;
+    const { over, order, suspender, entries, journal, barrier } = this.#pass;
     if (over.aborted) return new Promise(() => {});
     if (call.isLate) await order.claim(UNNUMBERED, call.index).wait();
     else {
       this.begin();
       // A new call in front of unreached work belongs to other code than the task's.
-      if (entry?.state === 'pending' && (!gate.isBehind || entries.find(entry.name) !== undefined))
+      if (entry?.state === 'pending' && (!barrier.isBehind || entries.find(entry.name) !== undefined))
         await suspender.work(() => entries.record(toInterrupted(entry, journal.now())));
       this.#held += 1;
       order.notify();
@@ -111,42 +111,42 @@ export class Interruption {
 
   /** Whether the handler has open calls, and none of them can end before the cancellation is delivered. */
   get #isBlocked(): boolean {
-    const { order, openCalls } = this.#replay;
+    const { order, openCalls } = this.#pass;
     return openCalls > 0 && this.#held + order.ready + order.arrived >= openCalls;
   }
 
   #abortSignal(): Promise<void> {
-    const { entries, order } = this.#replay;
+    const { entries, order } = this.#pass;
     const recorded = entries.find(ABORT_ENTRY)?.order;
     const abort = async () => {
       // An unrecorded number before it belongs to an inferred outcome, which comes first, or to a write that was lost.
       if (recorded !== undefined)
         await order.until(() => order.lastDelivered >= recorded - 1 || this.#isBlocked || order.isHeldUpBy(recorded));
       await this.#takeTurn(ABORT_ENTRY);
-      this.#replay.abortHandler(this.#reason);
+      this.#pass.abortHandler(this.#reason);
     };
     this.#aborting ??= abort();
     return this.#aborting;
   }
 
   async #interrupt(): Promise<void> {
-    const replay = this.#replay;
-    const { order } = replay;
+    const pass = this.#pass;
+    const { order } = pass;
     const { isRecorded } = this;
     // On a replay, a wait whose child has finished since the recorded interruption counts as held too, because it must
     // be interrupted as it was the first time.
-    const isNeeded = () => this.isNoticeable || !replay.isComplete;
+    const isNeeded = () => this.isNoticeable || !pass.isComplete;
     await order.until(() => isNeeded() && this.#isBlocked && this.#held + (isRecorded ? order.arrived : 0) > 0);
     const number = await this.#takeTurn(INTERRUPTION_ENTRY);
-    if (replay.isCancelled) void replay.journal.reportCleanUp?.();
+    if (pass.isCancelled) void pass.journal.reportCleanUp?.();
     this.#delivered.abort();
-    replay.reportLimits();
-    replay.abortHandler(this.#reason);
+    pass.reportLimits();
+    pass.abortHandler(this.#reason);
     this.#order.resolve(number);
   }
 
   async #takeTurn(name: string): Promise<number> {
-    const { entries, order, suspender, journal } = this.#replay;
+    const { entries, order, suspender, journal } = this.#pass;
     const recorded = entries.find(name)?.order;
     const turn = recorded === undefined ? order.reserve() : order.claim(recorded);
     if (recorded === undefined) {
@@ -162,12 +162,12 @@ export class Interruption {
    * `context.signal`, and abandons the handler if it makes no call within the grace period.
    */
   async #endWhenStuck(): Promise<void> {
-    const replay = this.#replay;
-    while (!replay.over.aborted) {
-      await replay.order.until(() => replay.openCalls === 0);
-      const isAborted = replay.handlerSignal.aborted;
-      if (await replay.awaitNextCall(isAborted ? replay.host.graceMs : 0)) continue;
-      if (isAborted) return replay.abandonHandler();
+    const pass = this.#pass;
+    while (!pass.over.aborted) {
+      await pass.order.until(() => pass.openCalls === 0);
+      const isAborted = pass.handlerSignal.aborted;
+      if (await pass.awaitNextCall(isAborted ? pass.host.graceMs : 0)) continue;
+      if (isAborted) return pass.abandonHandler();
       await this.#abortSignal();
     }
   }

@@ -9,8 +9,8 @@ import type { JournalEntries } from './journal-entries.ts';
 import { misuse } from './misuse-error.ts';
 import type { Suspender } from './suspender.ts';
 
-/** The part of a `Replay` that its gate uses. */
-export interface GatedReplay {
+/** The part of a `DurablePass` that its barrier uses. */
+export interface BarrierPass {
   readonly journal: Journal;
   readonly entries: JournalEntries;
   readonly suspender: Suspender;
@@ -24,8 +24,8 @@ export interface GatedReplay {
 }
 
 /** Holds back new work until the handler has reached all recorded work that is in place, and each new branch that it took. */
-export class ReplayGate {
-  readonly #replay: GatedReplay;
+export class ReplayBarrier {
+  readonly #pass: BarrierPass;
   /** By the name of their entry. A child has the name of its ref. */
   readonly #calls = new Set<string>();
   readonly #changes = new Set<string>();
@@ -37,9 +37,9 @@ export class ReplayGate {
   #held = 0;
   #isWatching = false;
 
-  constructor(replay: GatedReplay) {
-    const { all } = replay.entries;
-    this.#replay = replay;
+  constructor(pass: BarrierPass) {
+    const { all } = pass.entries;
+    this.#pass = pass;
     this.#isRetry = findRunEnd(all) !== undefined;
     if (all.length === 0) return;
     const calls = readCalls(all);
@@ -59,7 +59,7 @@ export class ReplayGate {
   }
 
   get isOpen(): boolean {
-    return !this.isBehind && !this.#isRetry && !this.#replay.collectsUndos;
+    return !this.isBehind && !this.#isRetry && !this.#pass.collectsUndos;
   }
 
   /** A `changed()` call that has chosen the new branch for the task, and that the pass has not made yet. */
@@ -88,7 +88,7 @@ export class ReplayGate {
 
   /** Resolves when new work may start, or `stop` is aborted. */
   async enter(stop: LazySignal): Promise<void> {
-    const { collectsUndos, suspender, entries, journal } = this.#replay;
+    const { collectsUndos, suspender, entries, journal } = this.#pass;
     if ((this.isBehind || collectsUndos) && !stop.aborted) {
       const released = deferred<void>();
       const unsubscribe = onAbort(stop.signal, released.resolve);
@@ -111,19 +111,19 @@ export class ReplayGate {
   }
 
   async #stopIfStuck(): Promise<void> {
-    const replay = this.#replay;
+    const pass = this.#pass;
     this.#isWatching = true;
-    await replay.awaitReplayed(() => !this.isBehind || this.#held === 0);
+    await pass.awaitReplayed(() => !this.isBehind || this.#held === 0);
     this.#isWatching = false;
-    if (this.#held === 0 || replay.over.aborted) return;
-    if (this.#changes.size > 0) return replay.stop();
+    if (this.#held === 0 || pass.over.aborted) return;
+    if (this.#changes.size > 0) return pass.stop();
     const [name] = this.#calls;
     if (name === undefined) return;
     const call = describeStep(name);
-    if (!this.#isRetry && !replay.isCancelled) return replay.leaveToOtherCode(toUnreachedChange(call));
+    if (!this.#isRetry && !pass.isCancelled) return pass.leaveToOtherCode(toUnreachedChange(call));
     const advice =
       'Restore that call, or put the change behind changed(). If the work may be skipped, retry the task with --from and its name, or with --fresh.';
-    replay.fail(misuse('step_changed', `The handler would continue without the recorded ${call}. ${advice}`));
+    pass.fail(misuse('step_changed', `The handler would continue without the recorded ${call}. ${advice}`));
   }
 }
 

@@ -21,7 +21,7 @@ import { MisuseError, misuse } from './misuse-error.ts';
 import { NamedFailures } from './named-failures.ts';
 import { type Admission, OutcomeOrder } from './outcome-order.ts';
 import { Rejections } from './rejections.ts';
-import { ReplayGate } from './replay-gate.ts';
+import { ReplayBarrier } from './replay-gate.ts';
 import { runThen } from './run-then.ts';
 import { SignalBranches } from './signal-branches.ts';
 import { StepAdmission } from './step-admission.ts';
@@ -29,7 +29,7 @@ import { type StepEnd, StepExecution } from './step-execution.ts';
 import { Suspender } from './suspender.ts';
 
 /** How one pass through a durable handler ended. `failed`: with an error that the handler did not get to catch. */
-export type ReplayEnd =
+export type PassEnd =
   | { readonly kind: 'returned'; readonly value: unknown }
   | { readonly kind: 'threw' | 'failed'; readonly error: unknown }
   | { readonly kind: 'suspended'; readonly conditions: WakeConditions };
@@ -44,7 +44,7 @@ export interface Pace {
   runStep?(step: Pick<StepExecution, 'name' | 'ended'>, run: () => unknown): unknown;
 }
 
-export interface ReplayOptions {
+export interface DurablePassOptions {
   readonly journal: Journal;
   readonly entries: JournalEntries;
   readonly host: AttemptHost;
@@ -60,7 +60,7 @@ export interface ReplayOptions {
   /** Whether no attempt would follow this error of the handler. */
   readonly isFinal: (error: unknown) => boolean;
   /** Set if this pass runs the `undo` functions that the other one has collected. */
-  readonly undoesFor?: Replay | undefined;
+  readonly undoesFor?: DurablePass | undefined;
   /** Set if the pass only collects `undo` functions. It starts nothing, and outlasts the handler until it is stopped. */
   readonly collectsUndos?: boolean | undefined;
 }
@@ -80,22 +80,22 @@ export const ABANDONED_NOTE =
  * One pass through a durable handler, from the top until it returns or is suspended. It holds the rules that all calls of
  * the context share.
  */
-export class Replay {
+export class DurablePass {
   readonly journal: Journal;
   readonly entries: JournalEntries;
   readonly host: AttemptHost;
   readonly pace: Pace;
-  readonly onCall: ReplayOptions['onCall'];
-  readonly warn: ReplayOptions['warn'];
+  readonly onCall: DurablePassOptions['onCall'];
+  readonly warn: DurablePassOptions['warn'];
   readonly suspender: Suspender;
   /** The numbers of the outcomes of calls about children, by the hash of their key. */
   readonly orderLog: JournalTable<number>;
   readonly order: OutcomeOrder;
   readonly waits: DurableWaits;
   readonly branches: SignalBranches;
-  readonly gate: ReplayGate;
+  readonly barrier: ReplayBarrier;
   readonly discarded: DiscardedCalls;
-  readonly undoesFor: Replay | undefined;
+  readonly undoesFor: DurablePass | undefined;
   readonly collectsUndos: boolean;
   readonly failures = new NamedFailures();
   /** The sleeps that have not ended. */
@@ -113,15 +113,15 @@ export class Replay {
   readonly runningSteps = new Set<StepExecution>();
   /** The names of the steps that a cancellation does not interrupt, while they run or wait for a retry. */
   readonly protectedSteps = new Set<string>();
-  readonly #options: ReplayOptions;
+  readonly #options: DurablePassOptions;
   readonly #names = new Set<string>();
   readonly #rejections = new Rejections();
-  readonly #end = deferred<ReplayEnd>();
+  readonly #end = deferred<PassEnd>();
   readonly #over = new LazyAbort();
   readonly #overOrHalted = new LazyAbort();
   readonly #handlerAbort = new LazyAbort();
   readonly #closed = new LazyAbort();
-  #handlerEnd: ReplayEnd | undefined;
+  #handlerEnd: PassEnd | undefined;
   #stuckStep: Promise<void> | undefined;
   #output: ReplayPosition = { outcome: 0, write: 0 };
   #calls = 0;
@@ -133,7 +133,7 @@ export class Replay {
   readonly #requiredSignalWaits = new Set<CallPromise<unknown>>();
   #requiresWaits = false;
   #isHandingOver = false;
-  #deferral: { readonly end: ReplayEnd; readonly dueAt: number } | undefined;
+  #deferral: { readonly end: PassEnd; readonly dueAt: number } | undefined;
   #isDeferred = false;
   #isCancelled = false;
   #isAbandoned = false;
@@ -141,7 +141,7 @@ export class Replay {
   #hasWithheldOutcome = false;
   #limits = { dueMs: Number.POSITIVE_INFINITY, isExempt: false };
 
-  constructor(options: ReplayOptions) {
+  constructor(options: DurablePassOptions) {
     const { journal, entries, timeoutAt, pace, onIdle } = options;
     this.#options = options;
     this.journal = journal;
@@ -169,7 +169,7 @@ export class Replay {
     });
     this.waits = new DurableWaits(this);
     this.branches = new SignalBranches(this.order);
-    this.gate = new ReplayGate(this);
+    this.barrier = new ReplayBarrier(this);
     this.discarded = new DiscardedCalls(this);
   }
 
@@ -234,7 +234,7 @@ export class Replay {
 
   /** A change of which the task has taken a branch that this code does not have, or has not reached yet. */
   get missingChange(): string | undefined {
-    return this.unsupportedChange ?? this.gate.missingChange;
+    return this.unsupportedChange ?? this.barrier.missingChange;
   }
 
   hasClaimed(name: string): boolean {
@@ -242,7 +242,7 @@ export class Replay {
   }
 
   /** Resolves when the pass has ended and the steps in flight are recorded. */
-  async run(handler: () => unknown): Promise<ReplayEnd> {
+  async run(handler: () => unknown): Promise<PassEnd> {
     const { attemptSignal } = this.#options;
     const { cancellation } = this.journal;
     if (attemptSignal.aborted) return this.#toDueSuspension();
@@ -281,10 +281,10 @@ export class Replay {
     const isIdle = this.#handlerEnd === undefined && !this.#isHandingOver && !this.collectsUndos;
     const missed = isIdle ? this.branches.findMissed(this.waits) : undefined;
     if (missed !== undefined) return this.fail(missed);
-    if (!this.#isHandingOver && !this.gate.isBehind && this.missingChange === undefined)
+    if (!this.#isHandingOver && !this.barrier.isBehind && this.missingChange === undefined)
       void this.waits.closeUnreached();
-    // A call at the gate is missing from `conditions`, so nothing would wake the task for it.
-    if (this.#isHandingOver && (!this.gate.isOpen || this.discarded.isHolding)) return this.stop();
+    // A call at the barrier is missing from `conditions`, so nothing would wake the task for it.
+    if (this.#isHandingOver && (!this.barrier.isOpen || this.discarded.isHolding)) return this.stop();
     this.#finish({ kind: 'suspended', conditions });
   }
 
@@ -421,7 +421,7 @@ export class Replay {
     const { suspender, order, over } = this;
     if (over.aborted) return true;
     const calls = this.#calls;
-    const isOnItsWay = this.isOutsideSteps && (this.gate.isBehind || this.collectsUndos);
+    const isOnItsWay = this.isOutsideSteps && (this.barrier.isBehind || this.collectsUndos);
     const pause = new AbortController();
     const unsubscribe = onAbort(over.signal, () => pause.abort());
     void order.until(() => pause.signal.aborted || this.#calls > calls || isDone()).then(() => pause.abort());
@@ -480,7 +480,7 @@ export class Replay {
 
   reach(name: string): void {
     this.#names.add(name);
-    this.gate.reachCall(name);
+    this.barrier.reachCall(name);
     this.discarded.reach(name);
   }
 
@@ -538,7 +538,7 @@ export class Replay {
     this.#finish({ kind: 'suspended', conditions: { until: this.journal.now(), missingKeyId } });
   }
 
-  #toDueSuspension(): ReplayEnd {
+  #toDueSuspension(): PassEnd {
     return { kind: 'suspended', conditions: { until: this.journal.now() } };
   }
 
@@ -601,7 +601,7 @@ export class Replay {
   }
 
   /** Lets the branches that the handler has not awaited finish their work, or their clean-up. */
-  async #onHandlerEnd(end: ReplayEnd): Promise<void> {
+  async #onHandlerEnd(end: PassEnd): Promise<void> {
     const { journal, order } = this;
     this.#handlerEnd = end;
     if (this.collectsUndos) return;
@@ -613,7 +613,7 @@ export class Replay {
     const dropped = end.kind === 'returned' && !this.#isCancelled ? this.#findDroppedSleep() : undefined;
     if (dropped !== undefined) return this.fail(dropped);
     this.#requiresWaits = !this.hasRaced;
-    if (end.kind === 'returned' && !this.gate.isOpen) await this.gate.enter(this.over);
+    if (end.kind === 'returned' && !this.barrier.isOpen) await this.barrier.enter(this.over);
     // A cancellation that the handler has not noticed does not count: the task succeeds without its remaining open
     // waits.
     const isInterrupted = () => end.kind === 'threw' || this.interruption.isNoticeable;
@@ -639,7 +639,7 @@ export class Replay {
     return undefined;
   }
 
-  #finish(end: ReplayEnd): void {
+  #finish(end: PassEnd): void {
     // An aborted attempt reports the abort, so its deferral never takes effect.
     if (!this.over.aborted && !this.#options.attemptSignal.aborted)
       this.#isDeferred = end.kind === 'suspended' && this.#deferral !== undefined;

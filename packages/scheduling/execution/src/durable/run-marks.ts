@@ -4,7 +4,7 @@ import type { Call } from './call.ts';
 import { JournalTable } from './journal-table.ts';
 import { misuse } from './misuse-error.ts';
 import { UNNUMBERED } from './outcome-order.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 const CLOCK_READS_MAX = 10_000;
 
@@ -13,19 +13,19 @@ const CLOCK_READS_MAX = 10_000;
  * no number either, so code that adds them replays the same history.
  */
 export class RunMarks {
-  readonly #replay: Replay;
+  readonly #pass: DurablePass;
   #clock: JournalTable<readonly [after: number, time: number]> | undefined;
   #lastRead = { after: 0, count: 0 };
 
-  constructor(replay: Replay) {
-    this.#replay = replay;
+  constructor(pass: DurablePass) {
+    this.#pass = pass;
   }
 
   /** @throws MisuseError */
   async now(call: Call): Promise<Date> {
-    const { entries, journal } = this.#replay;
+    const { entries, journal } = this.#pass;
     const { after } = call;
-    this.#replay.refuseInsideStep('context.now()');
+    this.#pass.refuseInsideStep('context.now()');
     this.#clock ??= new JournalTable(entries, journal, 'clock');
     const clock = this.#clock;
     this.#lastRead = { after, count: after === this.#lastRead.after ? this.#lastRead.count + 1 : 1 };
@@ -42,8 +42,8 @@ export class RunMarks {
 
   /** @throws MisuseError */
   async commit(call: Call): Promise<void> {
-    const { entries, journal, interruption } = this.#replay;
-    this.#replay.refuseInsideStep('context.commit()');
+    const { entries, journal, interruption } = this.#pass;
+    this.#pass.refuseInsideStep('context.commit()');
     if (call.isLate) return interruption.hold(call);
     const earlier = listCommits(entries.all);
     const value = [...earlier, call.after].slice(-JOURNAL_ENTRIES_MAX);
@@ -52,11 +52,10 @@ export class RunMarks {
   }
 
   async #deliver({ index }: Call, write: (() => Promise<unknown>) | undefined): Promise<void> {
-    const replay = this.#replay;
-    const turn = replay.order.claim(UNNUMBERED, index);
+    const pass = this.#pass;
+    const turn = pass.order.claim(UNNUMBERED, index);
     // A replay would not get the error of a write again, so the handler must not branch on it.
-    if (write !== undefined && !replay.over.aborted)
-      await replay.suspender.work(write).catch((error) => replay.fail(error));
+    if (write !== undefined && !pass.over.aborted) await pass.suspender.work(write).catch((error) => pass.fail(error));
     await turn.wait();
   }
 }

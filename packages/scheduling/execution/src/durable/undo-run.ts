@@ -7,17 +7,17 @@ import type { JournalEntry } from '@reeve/tasks';
 import { parseChildEntryName, parseUndoName } from '@reeve/tasks/journal';
 import type { Journal } from './journal.ts';
 import { JournalEntries } from './journal-entries.ts';
-import type { ReplayEnd, ReplayOptions } from './replay.ts';
+import type { DurablePassOptions, PassEnd } from './replay.ts';
 import { findChildId, type ParentPass, recordNoUndo, undoChild } from './undoable-child.ts';
 
 const UNREACHED = 'a replay of the handler did not reach it with its "undo" option';
 
 /** A pass that has not begun. */
 export interface OpenedPass extends ParentPass {
-  start(handler: () => unknown): Promise<ReplayEnd>;
+  start(handler: () => unknown): Promise<PassEnd>;
 }
 
-export type PassOptions = Pick<ReplayOptions, 'journal' | 'entries' | 'collectsUndos' | 'undoesFor'>;
+export type PassOptions = Pick<DurablePassOptions, 'journal' | 'entries' | 'collectsUndos' | 'undoesFor'>;
 
 interface UndoRunOptions {
   readonly journal: Journal;
@@ -27,20 +27,19 @@ interface UndoRunOptions {
 }
 
 /** Ends as `returned` once every step has had its undo, whether or not that succeeded. */
-export async function runUndos({ journal, entries, handler, openPass }: UndoRunOptions): Promise<ReplayEnd> {
+export async function runUndos({ journal, entries, handler, openPass }: UndoRunOptions): Promise<PassEnd> {
   const targets = listEntriesToUndo(entries);
   const readOnly = toUncancelled(journal, { record: async () => {}, receive: async () => undefined });
   const first = openPass({ journal: readOnly, entries: new JournalEntries(readOnly, entries), collectsUndos: true });
-  const { replay } = first;
+  const { pass } = first;
   const isComplete = () => targets.every(({ name }) => first.steps.hasUndo(name));
   const replaying = first.start(handler);
   // An `undo` function may use a variable that is assigned from a recorded result, so those are delivered first.
-  void replay.awaitReplayed(isComplete).then(() => replay.stop());
+  void pass.awaitReplayed(isComplete).then(() => pass.stop());
   const replayed = await replaying;
   if (replayed.kind === 'failed') return replayed;
-  const needsOtherCode =
-    replay.unsupportedChange !== undefined || (replay.missingChange !== undefined && !isComplete());
-  if (replay.isHandingOver || needsOtherCode) return { kind: 'suspended', conditions: { until: journal.now() } };
+  const needsOtherCode = pass.unsupportedChange !== undefined || (pass.missingChange !== undefined && !isComplete());
+  if (pass.isHandingOver || needsOtherCode) return { kind: 'suspended', conditions: { until: journal.now() } };
   const undos = entries.filter(({ name }) => parseUndoName(name) !== undefined);
   const second = openPass({
     journal: toUncancelled(journal, {}),
@@ -48,20 +47,20 @@ export async function runUndos({ journal, entries, handler, openPass }: UndoRunO
       journal,
       undos.map(({ order: _, ...entry }) => entry),
     ),
-    undoesFor: replay,
+    undoesFor: pass,
   });
   const undoOne = async (entry: JournalEntry) => {
     const undo = first.steps.findUndo(entry.name);
     const childKey = parseChildEntryName(entry.name);
-    if (undo === undefined) return recordNoUndo(second.replay, entry, UNREACHED);
+    if (undo === undefined) return recordNoUndo(second.pass, entry, UNREACHED);
     if (childKey === undefined) return second.steps.undo(entry, undo, { result: entry.value });
-    const taskId = await second.replay.suspender.work(() => findChildId(first, toRunKey(childKey, entry.generation)));
+    const taskId = await second.pass.suspender.work(() => findChildId(first, toRunKey(childKey, entry.generation)));
     return undoChild(second, { entry, taskId, undo });
   };
   const end = await second.start(async () => {
-    for (const entry of targets) await second.replay.expose(second.replay.track('work', () => undoOne(entry)));
+    for (const entry of targets) await second.pass.expose(second.pass.track('work', () => undoOne(entry)));
   });
-  replay.leaveHandler();
+  pass.leaveHandler();
   return end;
 }
 

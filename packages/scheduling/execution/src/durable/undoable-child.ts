@@ -8,7 +8,7 @@ import { REWIND_ENTRY, toUndoName } from '@reeve/tasks/journal';
 import type { ChildSubmitter, SubmittedHandler } from '../handler/child-submitter.ts';
 import type { DurableSteps, Undo } from './durable-steps.ts';
 import { misuse } from './misuse-error.ts';
-import type { Replay } from './replay.ts';
+import type { DurablePass } from './replay.ts';
 
 const SHARED = 'Another task may rely on that child, and a retry could not submit a new one.';
 const PARTIAL = 'A failure would leave the parts in place that have succeeded. Submit a child for each part instead.';
@@ -16,7 +16,7 @@ const CONFLICTS = { id: SHARED, unique: SHARED, debounce: SHARED, shards: PARTIA
 
 /** A pass through the handler of a parent. */
 export interface ParentPass {
-  readonly replay: Replay;
+  readonly pass: DurablePass;
   readonly steps: DurableSteps;
   readonly submitter: ChildSubmitter;
   readonly taskId: TaskId;
@@ -27,9 +27,9 @@ export interface ParentPass {
 }
 
 /** Returns the id that a child with this key has, or will have. */
-export async function findChildId({ replay, submitter, taskId, run }: ParentPass, key: string): Promise<TaskId> {
-  const rewoundRun = replay.entries.find(REWIND_ENTRY) && (await submitter.call({ do: 'find_rewound_run', key }));
-  return childId({ taskId, redriven: (rewoundRun as number | undefined) ?? run }, { key });
+export async function findChildId({ pass, submitter, taskId, run }: ParentPass, key: string): Promise<TaskId> {
+  const rewoundRun = pass.entries.find(REWIND_ENTRY) && (await submitter.call({ do: 'find_rewound_run', key }));
+  return childId({ taskId, run: (rewoundRun as number | undefined) ?? run }, { key });
 }
 
 /** Returns the `undo` of a submit with the policy that it shares with its child. @throws MisuseError */
@@ -57,9 +57,9 @@ interface ChildUndo {
 }
 
 /** Waits until the child has finished, and undoes it if it has left work in place. Resolves to the record of the undo. */
-export async function undoChild(pass: ParentPass, { entry, taskId, undo }: ChildUndo): Promise<JournalEntry> {
-  const { submitter, steps, replay } = pass;
-  const { suspender, entries, over } = replay;
+export async function undoChild(parent: ParentPass, { entry, taskId, undo }: ChildUndo): Promise<JournalEntry> {
+  const { submitter, steps, pass } = parent;
+  const { suspender, entries, over } = pass;
   const recorded = entries.find(toUndoName(entry.name));
   if (recorded !== undefined && recorded.state !== 'pending') return recorded;
   const child = await suspender.work(
@@ -75,7 +75,7 @@ export async function undoChild(pass: ParentPass, { entry, taskId, undo }: Child
   const run = () => steps.undo(entry, undo, { result: status?.result, stepKey: taskId });
   if (status?.outcome === 'succeeded' || recorded !== undefined) return run();
   // Without a task, the submit has failed, or the child has been deleted.
-  if (status === undefined) return entry.state === 'succeeded' ? run() : recordNoUndo(replay, entry);
+  if (status === undefined) return entry.state === 'succeeded' ? run() : recordNoUndo(pass, entry);
   const readWork = () =>
     suspender.work(() => submitter.call({ do: 'read_work', taskId, isForUndo: true }) as Promise<LeftWork>);
   let work = await readWork();
@@ -85,13 +85,13 @@ export async function undoChild(pass: ParentPass, { entry, taskId, undo }: Child
     if (over.aborted) return new Promise(() => {});
   }
   if (work.hasOpenUndo || status.error?.undoFailed === true)
-    return recordNoUndo(replay, entry, `task ${taskId} has an undo that has failed or not run`);
-  return work.isInPlace ? run() : recordNoUndo(replay, entry);
+    return recordNoUndo(pass, entry, `task ${taskId} has an undo that has failed or not run`);
+  return work.isInPlace ? run() : recordNoUndo(pass, entry);
 }
 
 /** Records that an undo is not needed, or the `problem` for which it cannot run. It has not begun, so it has no `undoes`. */
-export function recordNoUndo(replay: Replay, { name }: JournalEntry, problem?: string): Promise<JournalEntry> {
-  const { suspender, entries, journal } = replay;
+export function recordNoUndo(pass: DurablePass, { name }: JournalEntry, problem?: string): Promise<JournalEntry> {
+  const { suspender, entries, journal } = pass;
   const now = journal.now();
   const end =
     problem === undefined

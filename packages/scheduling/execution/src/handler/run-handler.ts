@@ -127,7 +127,7 @@ async function runDurable(handler: HostedHandler, attempt: RunningAttempt): Prom
   const durable = await durableModule.DurableAttempt.load(attempt, handler);
   const result = await runMiddleware(handler.middleware ?? NO_MIDDLEWARE, attempt.context, async () => {
     const payload = await durable.resolvePayload(handler.payload);
-    const value = await durable.replay(() => handler.run(payload, attempt.context));
+    const value = await durable.run(() => handler.run(payload, attempt.context));
     if (durable.isSuspended || (await durable.restart.accept(value, (next) => parsePayload(handler.payload, next))))
       return undefined;
     return parseResult(handler, value);

@@ -9,7 +9,7 @@ import { type AttemptRequests, type AttemptSpec, toRunMessage } from '../attempt
 import { createPace } from '../durable/durable-attempt.ts';
 import { handBack } from '../durable/hand-back.ts';
 import { JournalEntries } from '../durable/journal-entries.ts';
-import type { Replay } from '../durable/replay.ts';
+import type { DurablePass } from '../durable/replay.ts';
 import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
 import { runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
@@ -83,7 +83,7 @@ export class HostedAttempt implements ExchangeHost {
       attempt,
       pace: createPace(attempt.journal),
       onChange,
-      onStart: (replay) => this.#onStart(replay),
+      onStart: (pass) => this.#onStart(pass),
       onUnreadable: (subject, reader) => this.#handBack(toUnreadableChange(subject), reader),
       onAdopt: () => this.#continueTimeout(),
       takeOverTimeout: () => this.#remote.step?.takeOverTimeout(),
@@ -148,13 +148,13 @@ export class HostedAttempt implements ExchangeHost {
     // Hand over first. Otherwise stopping a replay that collects `undo` functions would start those undos on the hung
     // worker.
     this.#attempt.handOver();
-    this.#remote.replay?.stop();
+    this.#remote.pass?.stop();
     this.#remote.tries.giveUp();
   }
 
   /** Returns undefined if the step has its outcome. */
   #findNextTry(name: string): string | undefined {
-    const { state = 'pending', failures = 0 } = this.#remote.replay?.entries.find(name) ?? {};
+    const { state = 'pending', failures = 0 } = this.#remote.pass?.entries.find(name) ?? {};
     return state === 'pending' ? toTryId(name, failures + 1) : undefined;
   }
 
@@ -187,20 +187,20 @@ export class HostedAttempt implements ExchangeHost {
     // Wait for the journal: after a move between consoles, the worker's calls may arrive before it is loaded.
     void this.loaded
       .then(async () => {
-        const replay = this.#remote.replay;
-        if (replay === undefined) return;
-        if (replay.undoesFor === undefined) return replay.leaveToOtherCode(change);
+        const pass = this.#remote.pass;
+        if (pass === undefined) return;
+        if (pass.undoesFor === undefined) return pass.leaveToOtherCode(change);
         if (reader === 'handler') return;
         // An undo cannot read its value. End the attempt directly: stopping the pass would wait for that undo and
         // record it as failed.
         const { journal } = this.#attempt;
-        const entries = new JournalEntries(journal, replay.undoesFor.entries.all);
-        this.#attempt.end(toSuspension(await handBack(change, { journal, entries, warn: replay.warn })));
+        const entries = new JournalEntries(journal, pass.undoesFor.entries.all);
+        this.#attempt.end(toSuspension(await handBack(change, { journal, entries, warn: pass.warn })));
       })
       .catch((error: unknown) => this.#attempt.endWithThrown(error));
   }
 
-  #onStart({ entries }: Replay): void {
+  #onStart({ entries }: DurablePass): void {
     if (this.#isClosed) return;
     this.#count(entries.all);
     this.#loaded.resolve();

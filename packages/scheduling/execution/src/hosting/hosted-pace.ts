@@ -1,5 +1,5 @@
 import { onAbort } from '@reeve/base/signals';
-import type { Pace, Replay } from '../durable/replay.ts';
+import type { DurablePass, Pace } from '../durable/replay.ts';
 
 /**
  * A local handler reacts to an outcome before it gets the next one. A remote one takes a poll, during which the loser of a race
@@ -24,20 +24,20 @@ export class HostedPace implements Pace {
     this.#pace.runStep === undefined ? run() : this.#pace.runStep(step, run);
 
   /** Resolves like `arrived`. A cancelled handler that hangs holds up its pass for at most one grace period. */
-  async awaitHandler(replay: Replay, arrived: Promise<void>): Promise<void> {
-    if (replay.openCalls === 0 || replay.over.aborted) return arrived;
+  async awaitHandler(pass: DurablePass, arrived: Promise<void>): Promise<void> {
+    if (pass.openCalls === 0 || pass.over.aborted) return arrived;
     const ended = new AbortController();
-    const unsubscribe = onAbort(replay.over.signal, () => ended.abort());
+    const unsubscribe = onAbort(pass.over.signal, () => ended.abort());
     const held: (() => void)[] = [];
     this.#held = held;
     const hold = async () => {
-      do await this.pause(replay.host.graceMs, ended.signal);
-      while (!ended.signal.aborted && !replay.isCancelled);
+      do await this.pause(pass.host.graceMs, ended.signal);
+      while (!ended.signal.aborted && !pass.isCancelled);
       unsubscribe();
       if (this.#held === held) this.#held = undefined;
       for (const callback of held) this.afterMicrotasks(callback);
     };
-    void replay.suspender.work(hold);
+    void pass.suspender.work(hold);
     await arrived;
     this.#held = undefined;
     ended.abort();

@@ -4,7 +4,7 @@ import { estimateJsonSize, type JournalEntry } from '@reeve/tasks';
 import { PAYLOAD_ENTRY, parseChildEntryName } from '@reeve/tasks/journal';
 import { RESERVED_PREFIX } from '../durable/arguments.ts';
 import type { ReplayHooks } from '../durable/durable-attempt.ts';
-import type { Pace, Replay } from '../durable/replay.ts';
+import type { DurablePass, Pace } from '../durable/replay.ts';
 import { StepExecution } from '../durable/step-execution.ts';
 import type { HostedHandler } from '../handler/run-handler.ts';
 import { type CallAnswer, type ExchangeAnswer, type ExchangeReport, START_CALL } from './exchange.ts';
@@ -19,7 +19,7 @@ export interface RemoteHandlerOptions
   extends Pick<ProxyHandlerOptions, 'attempt' | 'onUnreadable' | 'onAdopt' | 'onUndoable' | 'takeOverTimeout'> {
   readonly pace: Pace;
   /** Called when the journal is loaded, and the handler may begin. */
-  readonly onStart?: (replay: Replay) => void;
+  readonly onStart?: (pass: DurablePass) => void;
   /** Called when the engine begins to wait for the handler's next call. */
   readonly onAwait?: (arrived: Promise<void>) => void;
   /** Called when `answer` may have something new. */
@@ -31,7 +31,7 @@ export class RemoteHandler {
   readonly tries: RemoteTries;
   readonly proxy: ProxyHandler;
   /** The latest pass. */
-  replay: Replay | undefined;
+  pass: DurablePass | undefined;
   readonly #options: RemoteHandlerOptions;
   readonly #pace: HostedPace;
   #start: CallAnswer | undefined;
@@ -43,29 +43,29 @@ export class RemoteHandler {
     this.tries = new RemoteTries(onChange);
     // The replay, not the pass that runs the undos. The replay repeats the misuse that failed the task, and the
     // worker's report of it may arrive after the undos have begun.
-    const findReplay = () => this.replay?.undoesFor ?? this.replay;
+    const findHandlerPass = () => this.pass?.undoesFor ?? this.pass;
     this.proxy = new ProxyHandler({
       ...options,
       tries: this.tries,
       onAnswer: onChange,
-      onMisuse: (error) => findReplay()?.fail(error),
+      onMisuse: (error) => findHandlerPass()?.fail(error),
       onGivenUp: () => this.step?.discard(),
       awaitHandler: (arrived) => {
         onAwait?.(arrived);
-        return this.#pace.awaitHandler(findReplay() as Replay, arrived);
+        return this.#pace.awaitHandler(findHandlerPass() as DurablePass, arrived);
       },
     });
   }
 
   /** The step whose function is calling. */
   get step(): StepExecution | undefined {
-    return this.replay && StepExecution.findCaller(this.replay);
+    return this.pass && StepExecution.findCaller(this.pass);
   }
 
   /** Returns the handler that the engine runs in place of the remote one. */
   toHandler(hooks: Pick<ReplayHooks, 'timeoutLeftMs'> = {}): HostedHandler {
     const handler = durableHandler({ run: (_: unknown, context) => this.proxy.run(context) });
-    const replayHooks = { ...hooks, pace: this.#pace, onPass: (replay: Replay) => this.#onPass(replay) };
+    const replayHooks = { ...hooks, pace: this.#pace, onPass: (pass: DurablePass) => this.#onPass(pass) };
     return { ...handler, run: handler.run, replayHooks } as unknown as HostedHandler;
   }
 
@@ -88,18 +88,18 @@ export class RemoteHandler {
    * Builds the answer to `START_CALL` for the first pass only. A second pass runs undos, and does not start the handler
    * again.
    */
-  #onPass(replay: Replay): void {
-    this.replay = replay;
+  #onPass(pass: DurablePass): void {
+    this.pass = pass;
     if (this.#start !== undefined) return;
-    const undoing = findFinalFailure(replay.entries.all) && { isUndoing: true };
-    this.#start = { id: START_CALL, value: { ...listRecorded(replay), ...describeStart(replay), ...undoing } };
-    this.#options.onStart?.(replay);
+    const undoing = findFinalFailure(pass.entries.all) && { isUndoing: true };
+    this.#start = { id: START_CALL, value: { ...listRecorded(pass), ...describeStart(pass), ...undoing } };
+    this.#options.onStart?.(pass);
     this.#options.onChange();
   }
 }
 
 /** Release 1.3 has recorded the `changes` that a Python worker made to the payload, which only that worker interprets. */
-function describeStart({ entries }: Replay): { hasBegun: boolean; payload?: { changes: unknown } } {
+function describeStart({ entries }: DurablePass): { hasBegun: boolean; payload?: { changes: unknown } } {
   const accepted = entries.find(PAYLOAD_ENTRY)?.value as { readonly changes?: unknown } | undefined;
   if (accepted !== undefined) return { hasBegun: true, payload: { changes: accepted.changes } };
   const isWork = (name: string) => !name.startsWith(RESERVED_PREFIX) || parseChildEntryName(name) !== undefined;
@@ -107,7 +107,7 @@ function describeStart({ entries }: Replay): { hasBegun: boolean; payload?: { ch
 }
 
 /** The outcomes that any replay receives unchanged, so that the worker need not wait for them. */
-function listRecorded({ entries }: Replay) {
+function listRecorded({ entries }: DurablePass) {
   let room = RECORDED_BYTES_MAX;
   const omitted: string[] = [];
   const toRecorded = ({ name, kind, value, signal }: JournalEntry) => {

@@ -81,7 +81,7 @@ export class DryChildren {
     const link = this.#links.get(key);
     if (link?.isJoined === true) return { kind: 'done', value: { taskId: link.taskId, how: 'joined' } };
     // Without a link, derive the child's id, because the migration does not know the keys of children.
-    const given = mark ? (link?.taskId ?? childId({ taskId: parent, redriven: journal.childRun }, mark)) : task.id;
+    const given = mark ? (link?.taskId ?? childId({ taskId: parent, run: journal.childRun }, mark)) : task.id;
     const taskId = link?.taskId ?? (given as TaskId);
     const child = await this.#read(taskId);
     if (child.kind === 'missing' && link === undefined) onNewCall({ kind: 'child', name: key });

@@ -16,7 +16,7 @@ import type { ReplayHooks } from '../durable/durable-attempt.ts';
 import type { DurableSteps } from '../durable/durable-steps.ts';
 import type { Journal } from '../durable/journal.ts';
 import { misuse } from '../durable/misuse-error.ts';
-import type { Pace, Replay } from '../durable/replay.ts';
+import type { DurablePass, Pace } from '../durable/replay.ts';
 import { runAsAttempt } from '../handler/current-attempt.ts';
 import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { RunningAttempt } from '../handler/running-attempt.ts';
@@ -93,7 +93,7 @@ export class DryRun {
   /** The reads and short waits in flight, after which the engine continues. */
   readonly #pending = new Set<Promise<unknown>>();
   #recorded: readonly RecordedCall[];
-  #pass: Replay | undefined;
+  #pass: DurablePass | undefined;
   /** Those of the first pass. */
   #steps: DurableSteps | undefined;
   #droppedSignal: ObservedReplay['droppedSignal'];
@@ -211,7 +211,7 @@ export class DryRun {
     return this.#steps?.hasUndo(kind === 'child' ? toChildEntryName(name) : name) === false;
   }
 
-  #onPass(pass: Replay, steps: DurableSteps): void {
+  #onPass(pass: DurablePass, steps: DurableSteps): void {
     if (this.#isStopped) return pass.stop();
     // Never suspend: the dry run's clock stands still, so the timer for it would be wasted work.
     pass.suspender.stay();
@@ -219,9 +219,9 @@ export class DryRun {
     this.#pass = pass;
     if (!isFirst) return;
     this.#steps = steps;
-    pass.gate.ignoreCalls();
+    pass.barrier.ignoreCalls();
     pass.discarded.ignore();
-    void pass.gate.reached.then(() => this.#notify());
+    void pass.barrier.reached.then(() => this.#notify());
     const toUndo = new Set(listEntriesToUndo(this.#options.journal.entries).map(({ name }) => toStepLabel(name)));
     if (this.#isUndoing) this.#recorded = this.#recorded.filter(({ id }) => toUndo.has(id));
     for (const { id, isExpected } of this.#recorded) if (isExpected) this.#unreached.add(id);

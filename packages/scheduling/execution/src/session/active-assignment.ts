@@ -159,7 +159,7 @@ function toAttemptSpec(
     retriesLeft: retriesLeft(assignment, retry) + (isSpare(assignment.guard, earlier?.spares) ? 1 : 0),
     deferrals: progress?.deferrals || undefined,
     resumptions: resumed?.resumptions,
-    redriven: runNumber(spec.version, spec.value),
+    run: runNumber(spec.version, spec.value),
     restarts: spec.value.restarted?.count,
     checkpoint: { state: checkpoint?.state, stateBlob: checkpoint?.stateBlob, payload: checkpoint?.payload },
     hasStreams,

@@ -147,7 +147,7 @@ export class AttemptRequests {
   /** The run from which the ids of the attempt's children derive. */
   findChildRun(spec: AttemptSpec): number {
     const active = this.findOpen(spec);
-    return (active && this.#options.durable.findFirstRun(active)) ?? spec.redriven;
+    return (active && this.#options.durable.findFirstRun(active)) ?? spec.run;
   }
 
   /** The attempt's assignment, unless the attempt has ended or lost its task. */

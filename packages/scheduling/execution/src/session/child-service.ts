@@ -31,13 +31,13 @@ export class ChildService {
   }
 
   /** Never rejects. @param run the run from which the ids of children derive */
-  answer(spec: AttemptSpec, request: ChildRequest, run = spec.redriven): Promise<ChildAnswer> {
+  answer(spec: AttemptSpec, request: ChildRequest, run = spec.run): Promise<ChildAnswer> {
     const { ended, interrupted, sensitive } = this.#attempts.get(spec) ?? this.#track(spec);
     const { taskId, tags, fairnessKey, retainMs, pinnedTo, attempt, isChild, workerId, batch } = spec;
     const holder = { workerId, batch };
     const parent = {
       taskId,
-      redriven: run,
+      run,
       restarts: spec.restarts,
       tags,
       fairnessKey,
@@ -61,11 +61,7 @@ export class ChildService {
 
   /** Resolves when the child has finished or cannot be awaited, or when `signal` is aborted. */
   async awaitChild(parent: TaskId, taskId: TaskId, signal: AbortSignal): Promise<void> {
-    await (await this.#open()).answer(
-      { taskId: parent, redriven: 0 },
-      { do: 'finished', taskId, how: 'found' },
-      signal,
-    );
+    await (await this.#open()).answer({ taskId: parent, run: 0 }, { do: 'finished', taskId, how: 'found' }, signal);
   }
 
   async nameSkippedUndos(taskId: TaskId, error: TaskError, signal: AbortSignal): Promise<TaskError> {

@@ -291,7 +291,7 @@ export class DurableAssignments {
       taskId,
       workerId,
       submittedAt,
-      run: attemptSpec?.redriven ?? 0,
+      run: attemptSpec?.run ?? 0,
       restarts: attemptSpec?.restarts,
       isFirst: !active.hasBegun,
       batch: () => active.batch,

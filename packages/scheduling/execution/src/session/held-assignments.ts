@@ -252,7 +252,7 @@ export class HeldAssignments {
   #identify({ taskId, batch }: Completion): AttemptIdentity {
     const active = this.#assignments.get(taskId);
     const fence = batch === undefined ? active?.czxid : active?.fence;
-    return { taskId, batch, fence: fence ?? 0, run: active?.attemptSpec?.redriven };
+    return { taskId, batch, fence: fence ?? 0, run: active?.attemptSpec?.run };
   }
 
   #onReleased(taskId: TaskId, result: CompletionResult | 'handed_back'): void {

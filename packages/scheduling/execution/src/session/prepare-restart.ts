@@ -21,7 +21,7 @@ export async function prepareRestart(
   { taskId, attemptSpec }: ActiveAssignment,
   { payload, signal }: { readonly payload: unknown; readonly signal: AbortSignal },
 ): Promise<RestartRequest | Refused> {
-  const request = { do: 'restart', run: attemptSpec?.redriven ?? 0, count: (attemptSpec?.restarts ?? 0) + 1 } as const;
+  const request = { do: 'restart', run: attemptSpec?.run ?? 0, count: (attemptSpec?.restarts ?? 0) + 1 } as const;
   try {
     await addBucket(client, layout.requests, taskId);
     const inlineMax = RESTART_INLINE_BYTES_MAX;

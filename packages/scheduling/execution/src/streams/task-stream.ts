@@ -64,7 +64,7 @@ export class TaskStream {
     const pages = found === undefined ? [] : await this.#store.readPages(client, found);
     if (pages === undefined) return this.fail(STREAM_TAKEN);
     const { submittedAt, fence, attemptSpec } = this.active;
-    this.#log = new StreamLog({ submittedAt, fence, run: attemptSpec?.redriven ?? 0 }, found && { ...found, pages });
+    this.#log = new StreamLog({ submittedAt, fence, run: attemptSpec?.run ?? 0 }, found && { ...found, pages });
     this.#version = found?.stat.version;
     this.#planned = undefined;
   }

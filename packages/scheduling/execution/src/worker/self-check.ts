@@ -17,7 +17,7 @@ export class SelfCheck {
       queue: 'none',
       attempt: 1,
       fence: 0,
-      redriven: 0,
+      run: 0,
       timeoutMs: 0,
       work: { kind: 'handler', handler, payload: null },
       repeat: 'repeatable',

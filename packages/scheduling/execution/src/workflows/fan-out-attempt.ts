@@ -100,8 +100,8 @@ export class FanOutAttempt {
   async #broadcast(): Promise<AttemptResult> {
     const { run, owner, saved, save, journal, suspender } = this.#options;
     let list = saved as HostsCheckpoint | undefined;
-    if (list?.run !== owner.redriven) {
-      list = { ...(await this.#listHosts()), run: owner.redriven };
+    if (list?.run !== owner.run) {
+      list = { ...(await this.#listHosts()), run: owner.run };
       const problem = findProblem(list);
       if (problem !== undefined) return this.#toCancellation() ?? problem;
       if ((await save(list)) !== 'saved') return failed('handler_failed', 'The broadcast was reassigned', 'reassign');

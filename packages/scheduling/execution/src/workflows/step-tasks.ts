@@ -16,7 +16,7 @@ import {
   toStopReason,
   withOpenUndo,
 } from '@reeve/tasks';
-import { type RunId, readKeyStep, type TaskTemplate } from '@reeve/workflows';
+import { readKeyStep, type TaskTemplate } from '@reeve/workflows';
 import { CANCELLATION_NOTICE_MS } from '../handler/cancellation-notice.ts';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
@@ -24,7 +24,9 @@ import type { RunLog } from './run-log.ts';
 import { type EarlierTask, StepHistory, type TaskLookup } from './step-history.ts';
 
 /** The workflow task that owns the step tasks. */
-export interface Owner extends RunId {
+export interface Owner {
+  readonly taskId: TaskId;
+  readonly run: number;
   /** The scheduled run that the workflow belongs to. Its steps inherit it. */
   readonly schedule?: ScheduleTick | undefined;
 }
@@ -119,7 +121,7 @@ export class StepTasks {
     this.#pending.add(pending);
     try {
       const [link] = this.#runLog.record.listTasks(request.key, request.sinceRun);
-      if (link?.run === this.#owner.redriven) return await this.#continue(link, request, pending);
+      if (link?.run === this.#owner.run) return await this.#continue(link, request, pending);
       const task = link && (await this.history.read(link.taskId));
       if (link !== undefined && task !== undefined) return await this.#reuseOrRetry({ link, task }, request, pending);
       if (link?.succeeded) return toLostJoin(link, request);
@@ -143,7 +145,7 @@ export class StepTasks {
    */
   async complete(link: ChildLink): Promise<TaskStatus> {
     const { taskId } = link;
-    if (link.run === this.#owner.redriven) await this.#resume(link, { isLinked: true });
+    if (link.run === this.#owner.run) await this.#resume(link, { isLinked: true });
     else {
       const task = await this.history.read(taskId);
       if (task === undefined) throw new ReeveError({ code: 'task_unknown', taskId }, `its task ${taskId} was deleted`);

@@ -60,7 +60,7 @@ export class StepWaits {
     onWait,
   }: StepWait): Promise<EndedWait> {
     const { journal, suspender, record } = this.#options;
-    const { run: redriven } = record;
+    const { run } = record;
     this.#entries ??= suspender.work(async () => new JournalEntries(journal, (await journal.load()).entries));
     const entries = await this.#entries;
     const earlier = await this.#findLatest(entries, name);
@@ -68,13 +68,13 @@ export class StepWaits {
     if (earlier !== undefined && earlier.run >= sinceRun && stands(earlier.entry)) return earlier;
     const generation =
       earlier === undefined ? 0 : toGeneration(earlier.entry, { isOutdated: earlier.run < signalsSinceRun });
-    const request = { name: waitEntryName(name, redriven), signals: listSignals(step), durationMs, generation };
-    if (earlier?.run !== redriven && !stop.aborted) onWait();
+    const request = { name: waitEntryName(name, run), signals: listSignals(step), durationMs, generation };
+    if (earlier?.run !== run && !stop.aborted) onWait();
     const waits = new DurableWaits({ journal, entries, suspender, sinceRun: Math.max(-1, signalsSinceRun) });
     const entry = await waits.run(request, stop);
-    if (entry.state !== 'pending') return { entry, run: redriven };
-    if (entries.find(entry.name) === undefined) return { entry: undefined, run: redriven };
-    return { entry: await suspender.work(() => entries.record(toInterrupted(entry, journal.now()))), run: redriven };
+    if (entry.state !== 'pending') return { entry, run };
+    if (entries.find(entry.name) === undefined) return { entry: undefined, run };
+    return { entry: await suspender.work(() => entries.record(toInterrupted(entry, journal.now()))), run };
   }
 
   async #findLatest(own: JournalEntries, step: StepName): Promise<{ entry: JournalEntry; run: number } | undefined> {

@@ -493,7 +493,7 @@ export class WorkflowAttempt {
       ...(undoFailed && { undoFailed }),
       ...(obstacle !== undefined && { isUnsettled: true }),
     };
-    return isJoined && run === this.#options.owner.redriven ? this.#runLog.saveFailure(failure) : failure;
+    return isJoined && run === this.#options.owner.run ? this.#runLog.saveFailure(failure) : failure;
   }
 
   /** Work that began may have happened. Undoes a failure that the workflow would continue past, or returns why it must not. */
@@ -559,7 +559,7 @@ export class WorkflowAttempt {
     const first = failures.find(({ undoFailed }) => undoFailed) ?? failures.find(leavesWork) ?? failures[0];
     // A failure without a task still counts as an outcome of this run, so that earlier signals do not count behind it.
     if (!this.#runs.links.keepsFailures(name) && failures.some(({ taskId }) => taskId === undefined))
-      this.#runs.count(name, this.#options.owner.redriven);
+      this.#runs.count(name, this.#options.owner.run);
     this.#reporter.logFailures(failures);
     if (first !== undefined) this.#reporter.recordError(name, first.message);
     const isAllowed =

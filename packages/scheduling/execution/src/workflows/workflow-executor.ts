@@ -88,7 +88,7 @@ export class WorkflowExecutor implements Executor {
   }
 
   async #run(spec: AttemptSpec, running: RunningWorkflow): Promise<AttemptResult> {
-    const { taskId, redriven, work, timeoutMs, checkpoint } = spec;
+    const { taskId, run, work, timeoutMs, checkpoint } = spec;
     const { requests } = this.#host;
     const { signal } = running.controller;
     // Loaded lazily: most workers never run a workflow. One at a time, because Jest cannot link a module twice at once.
@@ -111,14 +111,14 @@ export class WorkflowExecutor implements Executor {
       journal,
       suspender,
       timeoutMs,
-      redriven,
+      run,
       saved,
       save: (state) => requests.save(spec, state),
     });
     try {
       const payload = work.kind === 'handler' ? work.payload : undefined;
       const options: Omit<WorkflowAttemptOptions, 'run'> = {
-        owner: { taskId, redriven, schedule: spec.schedule },
+        owner: { taskId, run, schedule: spec.schedule },
         record,
         ask,
         log,

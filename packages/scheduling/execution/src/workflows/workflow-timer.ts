@@ -9,7 +9,7 @@ export interface WorkflowTimerOptions {
   /** 0 means no timeout. */
   readonly timeoutMs: number;
   /** The run number. A manual retry starts the timer again. */
-  readonly redriven: number;
+  readonly run: number;
   readonly saved: unknown;
   readonly save: (state: object) => Promise<SaveAnswer>;
 }
@@ -43,10 +43,10 @@ export class WorkflowTimer {
 
   /** Resolves when the timer is recorded. If it is already due, `onTimeout` has been called by then. */
   async start(onTimeout: () => void, signal: AbortSignal): Promise<void> {
-    const { journal, suspender, timeoutMs, redriven, saved } = this.#options;
+    const { journal, suspender, timeoutMs, run, saved } = this.#options;
     const checkpoint = isRecord(saved) ? saved : {};
     const recorded = checkpoint.timer as Timer | undefined;
-    this.#timer = recorded?.run === redriven ? recorded : { run: redriven, startedAt: journal.now() };
+    this.#timer = recorded?.run === run ? recorded : { run, startedAt: journal.now() };
     if (this.#timer !== recorded) await this.save(checkpoint);
     if (timeoutMs === 0) return;
     const due = { until: this.#timer.startedAt + timeoutMs };

@@ -385,8 +385,7 @@ export class ChildTasks {
     if (submission.attached !== undefined)
       return window.run(() => this.#submitLinked(parent, submission, signal).then(toDone, toError));
     const plain = this.#plainParents.getOrInsertComputed(signal, () => new PlainParent(this.#handles, parent, signal));
-    const submit = (redriven: number) =>
-      this.#submit(redriven === parent.redriven ? parent : { ...parent, redriven }, submission, signal);
+    const submit = (run: number) => this.#submit(run === parent.run ? parent : { ...parent, run }, submission, signal);
     return window.run(() => {
       try {
         return plain.submit(submission.mark, submit).then(toDone, toError);
@@ -401,13 +400,13 @@ export class ChildTasks {
     const { do: verb, mark, entries = [], isUnwanted } = submission;
     const record = await this.#openRecord(asking, signal);
     const rewoundRun = record.record.findRewoundRun(mark && 'key' in mark ? mark.key : (submission.childKey ?? ''));
-    const parent = rewoundRun === undefined ? asking : { ...asking, redriven: rewoundRun };
+    const parent = rewoundRun === undefined ? asking : { ...asking, run: rewoundRun };
     const taskId = mark === undefined ? taskIdOf(submission.task.id as string) : childId(parent, mark);
     const own: ChildLink = {
       kind: 'child',
       key: mark && 'key' in mark ? mark.key : (submission.childKey ?? taskId),
       taskId,
-      run: parent.redriven,
+      run: parent.run,
     };
     const links = verb === 'submit' ? record.record.listLinksTo(taskId) : [];
     // A retry has undone or repeats this child, so the outcome of the earlier task must not pass for a new one.
@@ -491,7 +490,7 @@ export class ChildTasks {
       child,
       childKey: verb === 'submit' && mark && 'key' in mark ? mark.key : undefined,
       replaces:
-        replaces ?? (mark && parent.redriven > 0 && !parent.restarts ? listEarlierChildIds(parent, mark) : undefined),
+        replaces ?? (mark && parent.run > 0 && !parent.restarts ? listEarlierChildIds(parent, mark) : undefined),
       trace,
       schedule,
       attached,
@@ -510,10 +509,10 @@ export class ChildTasks {
 
   /** Only the first attempt of a parent's first run derives ids that no task has had. */
   #findClaim(
-    { taskId, holder, attempt, redriven, restarts }: RequestingParent,
+    { taskId, holder, attempt, run, restarts }: RequestingParent,
     signal: AbortSignal,
   ): ChildGrants | undefined {
-    if (holder === undefined || attempt !== 1 || redriven > 0 || restarts) return undefined;
+    if (holder === undefined || attempt !== 1 || run > 0 || restarts) return undefined;
     const { connection, layout } = this.#handles;
     const create = () => new ChildGrants({ connection, layout, parent: taskId, workerId: holder.workerId, signal });
     return this.#grants.getOrInsertComputed(signal, create);

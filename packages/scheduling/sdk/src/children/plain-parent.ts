@@ -24,7 +24,7 @@ export class PlainParent {
 
   /** Submits a child, and resumes it if it has failed in an earlier run. A first run reads nothing for that. */
   submit(mark: ChildMark | undefined, submit: Submit): Promise<ChildPlacement> {
-    const placing = this.#parent.redriven === 0 ? submit(0) : this.#submitAgain(submit);
+    const placing = this.#parent.run === 0 ? submit(0) : this.#submitAgain(submit);
     if (mark === undefined || ('nth' in mark && mark.nth > 1)) return placing;
     return placing.then((placed) =>
       'key' in mark || placed.how === 'joined' ? this.#mark().then(() => placed) : placed,
@@ -33,7 +33,7 @@ export class PlainParent {
 
   async #submitAgain(submit: Submit): Promise<ChildPlacement> {
     const { connection, layout } = this.#session;
-    const { taskId, redriven, holder } = this.#parent;
+    const { taskId, run, holder } = this.#parent;
     const signal = this.#signal;
     this.#stored ??= connection.run(
       async (client, request) => {
@@ -44,7 +44,7 @@ export class PlainParent {
       { signal, timeoutMs: Number.POSITIVE_INFINITY },
     );
     const [parent] = await this.#stored;
-    if (parent?.kind !== 'plain' || parent.retried?.childRun === undefined) return submit(redriven);
+    if (parent?.kind !== 'plain' || parent.retried?.childRun === undefined) return submit(run);
     const placed = await submit(parent.retried.childRun);
     if (placed.how !== 'joined') await resumePlainChild(this.#session, placed.taskId, { parent, holder, signal });
     return placed;

@@ -63,11 +63,11 @@ export class TaskRetrier {
     const { connection, layout } = this.#session;
     const root = await this.#readRoot(taskId, options);
     const checked = root && (await this.#check(root, flags, options));
-    if (retried === undefined) await this.#checkRedrive({ taskId }, options);
+    if (retried === undefined) await this.#checkRetry({ taskId }, options);
     else {
       const write = { retried, finishedUntil, ...(checked && toWrite(checked)) };
       await connection.runGuarded(
-        (client, call) => new TaskChangesStore(client, layout).redrive(taskId, { ...call, ...write }),
+        (client, call) => new TaskChangesStore(client, layout).retry(taskId, { ...call, ...write }),
         options,
       );
       if (awaitsChildren && checked !== undefined) await this.#awaitChildren(checked, options);
@@ -79,7 +79,7 @@ export class TaskRetrier {
   /** Throws why a child cannot resume for its parent. Returns false if it has been retried since it was read. */
   async checkChild(task: FamilyTask, flags: PlanRequest, options: CallOptions): Promise<boolean> {
     if (task.kind !== 'plain') await this.#check(task, { ...flags, isResumed: true }, options);
-    return (await this.#checkRedrive(task, { ...options, isResumed: true }).then(() => true, ignoreChanged)) ?? false;
+    return (await this.#checkRetry(task, { ...options, isResumed: true }).then(() => true, ignoreChanged)) ?? false;
   }
 
   /** Returns undefined for a task whose spec is unreadable. */
@@ -128,7 +128,7 @@ export class TaskRetrier {
       children.flatMap(({ taskId, run, spec: { unique } }) => (unique ? { taskId, run, keyHash: unique.hash } : [])),
     );
     await eachLimited([...keyed], CHECKS_IN_FLIGHT, (child) =>
-      this.#checkRedrive(child, { ...options, isResumed: true }).catch((error: unknown) =>
+      this.#checkRetry(child, { ...options, isResumed: true }).catch((error: unknown) =>
         isSupersededError(error) ? void keyed.delete(child) : ignoreChanged(error),
       ),
     );
@@ -161,13 +161,13 @@ export class TaskRetrier {
       .catch(() => {});
   }
 
-  #checkRedrive(
+  #checkRetry(
     { taskId, run }: { readonly taskId: TaskId; readonly run?: number },
     { isResumed, ...options }: CallOptions & { readonly isResumed?: true },
   ): Promise<void> {
     const { connection, layout } = this.#session;
     return connection.run(
-      (client, request) => new TaskChangesStore(client, layout).checkRedrive(taskId, { ...request, run, isResumed }),
+      (client, request) => new TaskChangesStore(client, layout).checkRetry(taskId, { ...request, run, isResumed }),
       options,
     );
   }

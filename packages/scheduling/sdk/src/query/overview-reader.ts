@@ -114,9 +114,9 @@ function summarizeWaiting(sampled: WaitingSample['waiting']): {
   const tasks = sampled.flatMap(({ spec, ...task }) => (spec === undefined ? [] : [{ ...task, spec }]));
   const now = Date.now();
   // An id may be much older than its task, for example that of a child or an outbox row.
-  const times = tasks.flatMap(({ spec, retry, rerunAt }) => {
+  const times = tasks.flatMap(({ spec, retry, retriedAt }) => {
     const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
-    return notBefore > now ? [] : Math.max(notBefore, getDueAt(spec, rerunAt));
+    return notBefore > now ? [] : Math.max(notBefore, getDueAt(spec, retriedAt));
   });
   const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
   const waiting = tasks.filter(({ weight }) => weight > 0);

@@ -40,7 +40,7 @@ interface WholeTask extends ReadSpec {
 
 interface ReadSpec {
   readonly spec: RecordResult<TaskSpec>;
-  readonly rerunAt: number | undefined;
+  readonly retriedAt: number | undefined;
 }
 
 /** Reads as many of the first tasks as fit into about 1 MiB, and at least one. */
@@ -70,7 +70,7 @@ export async function readUnread(
   const pick = (taskIds: readonly TaskId[]) => taskIds.map((taskId) => records?.get(taskId) as WholeTask);
   const learnSpecs = (taskIds: readonly TaskId[], found: readonly ReadSpec[]) => {
     const specs = found.map(({ spec }) => spec);
-    each(taskIds, specs, (taskId, spec, at) => index.learnSpec(taskId, spec, found[at]?.rerunAt));
+    each(taskIds, specs, (taskId, spec, at) => index.learnSpec(taskId, spec, found[at]?.retriedAt));
   };
   const readSpecs = async () => {
     const paths = wanted.spec.map((taskId) => layout.task(taskId));
@@ -91,11 +91,11 @@ export async function readUnread(
 
 function toReadSpec(result: ReadResult | undefined): ReadSpec {
   const spec = toSpecResult(result);
-  return { spec, rerunAt: findRerunTime(result, findValue(spec)) };
+  return { spec, retriedAt: findRetryTime(result, findValue(spec)) };
 }
 
 /** A manual retry rewrites the spec, so the znode's modification time is when the new run became due. */
-export function findRerunTime(result: ReadResult | undefined, spec: TaskSpec | undefined): number | undefined {
+export function findRetryTime(result: ReadResult | undefined, spec: TaskSpec | undefined): number | undefined {
   if (result === undefined || !('data' in result)) return undefined;
   return runNumber(result.stat.version, spec) > 0 ? result.stat.mtime : undefined;
 }

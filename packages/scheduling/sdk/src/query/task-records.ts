@@ -10,7 +10,7 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import { findRerunTime } from './read-unread.ts';
+import { findRetryTime } from './read-unread.ts';
 import { listFolders, type ScanOptions } from './task-scan.ts';
 
 /** Reads the retry records of those of the tasks that have a readable one. */
@@ -57,7 +57,7 @@ export interface Sampled<T> {
 
 interface SampledSpec extends Sampled<TaskSpec> {
   /** When the task was retried by hand, if it was. */
-  readonly rerunAt: number | undefined;
+  readonly retriedAt: number | undefined;
 }
 
 /** Reads all small specs and a sample of the large ones. The order of buckets is random enough for `taskIds`. */
@@ -69,7 +69,7 @@ export async function sampleSpecs(
   const paths = taskIds.map((taskId) => layout.task(taskId));
   return (await sampleOutlines(client, paths, request)).map(({ at, result, weight }) => {
     const record = findValue(toSpecResult(result));
-    return { taskId: taskIds[at] as TaskId, record, weight, rerunAt: findRerunTime(result, record) };
+    return { taskId: taskIds[at] as TaskId, record, weight, retriedAt: findRetryTime(result, record) };
   });
 }
 

@@ -10,7 +10,7 @@ interface SampledTask {
   /** Undefined if it is missing or unreadable. */
   readonly spec: TaskSpec | undefined;
   readonly retry?: RetryRecord;
-  readonly rerunAt: number | undefined;
+  readonly retriedAt: number | undefined;
   /** The number of tasks that it stands for. */
   readonly weight: number;
 }

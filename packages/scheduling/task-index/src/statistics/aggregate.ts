@@ -58,9 +58,12 @@ export function mergeTotals(target: Totals, source: Readonly<Totals>): void {
   mergeHistogram(target.run, source.run);
 }
 
-/** Returns when a run became due. @param rerunAt when the task was retried by hand, if it was */
-export function getDueAt({ submittedAt, notBefore }: Pick<TaskSpec, 'submittedAt' | 'notBefore'>, rerunAt = 0): number {
-  return Math.max(submittedAt, notBefore, rerunAt);
+/** Returns when a run became due. @param retriedAt when the task was retried by hand, if it was */
+export function getDueAt(
+  { submittedAt, notBefore }: Pick<TaskSpec, 'submittedAt' | 'notBefore'>,
+  retriedAt = 0,
+): number {
+  return Math.max(submittedAt, notBefore, retriedAt);
 }
 
 /** Returns the start of the first attempt. A status omits it after many retries, and if the task was both suspended and retried. */

@@ -5,7 +5,7 @@ import { deriveTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
 export interface Parent {
   readonly taskId: TaskId;
   /** The run from which the ids of its children derive. */
-  readonly redriven: number;
+  readonly run: number;
 }
 
 /** Identifies a child by submit order or by key. */
@@ -15,9 +15,9 @@ export type ChildMark = { readonly nth: number } | { readonly key: string };
  * Derives the id of a child deterministically, so that a later attempt finds the children of an earlier one. It sorts
  * after the parent and before tasks submitted later.
  */
-export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
+export function childId({ taskId, run }: Parent, mark: ChildMark): TaskId {
   const name = 'key' in mark ? `key ${mark.key}` : `nth ${mark.nth}`;
-  return deriveTaskId(childTime(taskId), hash('sha256', `${taskId} ${redriven} ${name}`));
+  return deriveTaskId(childTime(taskId), hash('sha256', `${taskId} ${run} ${name}`));
 }
 
 /** The timestamp in the ids of a parent's children. */

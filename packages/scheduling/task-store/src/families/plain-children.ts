@@ -25,7 +25,7 @@ export async function selectPlainParents(
 ): Promise<ReadonlySet<FamilyTask>> {
   const handlers = tasks.filter(({ kind, spec }) => kind === 'plain' && spec.work.kind === 'handler');
   const paths = handlers.flatMap(({ taskId, run, retried }) => [
-    layout.task(childId({ taskId, redriven: retried?.childRun ?? run }, { nth: 1 })),
+    layout.task(childId({ taskId, run: retried?.childRun ?? run }, { nth: 1 })),
     toMarkerPath(layout, taskId),
   ]);
   const exists = paths.length === 0 ? [] : await existAll(client, paths, options);
@@ -38,7 +38,7 @@ export async function readPlainChildren(
   { taskId, run, retried }: FamilyTask,
   options: RequestOptions,
 ): Promise<ReadonlyMap<FamilyTask, string>> {
-  const parent = { taskId, redriven: retried?.childRun ?? run };
+  const parent = { taskId, run: retried?.childRun ?? run };
   const candidates = await readFamilyOutlines(target, await target.scan.listCandidates(taskId, options), options);
   const own = candidates.filter(({ spec }) => spec.parent === taskId);
   // Children that were deleted, or have joined other tasks, leave gaps in the numbers.
@@ -48,7 +48,7 @@ export async function readPlainChildren(
   const named = own.flatMap((child) => {
     const { childKey: key } = child.spec;
     // A long key is stored in part, so it cannot confirm the id. All children belong to the first run, unless it was replaced.
-    const isCurrent = key !== undefined && (parent.redriven === 0 || childId(parent, { key }) === child.taskId);
+    const isCurrent = key !== undefined && (parent.run === 0 || childId(parent, { key }) === child.taskId);
     const name = isCurrent ? key : numbers.get(child.taskId);
     return name === undefined ? [] : [[child, `${name}`] as const];
   });

@@ -2,7 +2,13 @@
 
 import { isRecord } from '@reeve/base';
 import { isTaskId, isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
-import type { Parent } from './child-id.ts';
+
+/** An item of `resumes`. */
+interface StoredRun {
+  readonly taskId: TaskId;
+  /** The number of the run. */
+  readonly redriven: number;
+}
 
 /**
  * The failed tasks whose work a nested workflow continues. A root workflow's `resumes` is ignored, because its
@@ -20,7 +26,7 @@ export function withPredecessorsOf(stored: TaskSpec | undefined, payload: unknow
   return resumes.length === 0 ? rest : { ...rest, resumes };
 }
 
-export function readResumes(spec: TaskSpec): readonly Parent[] {
+export function readResumes(spec: TaskSpec): readonly StoredRun[] {
   const { resumes } = spec.parent !== undefined && isWorkflow(spec) ? readPayload(spec) : {};
   return Array.isArray(resumes) ? resumes.filter((run) => isRecord(run) && isTaskId(String(run.taskId))) : [];
 }

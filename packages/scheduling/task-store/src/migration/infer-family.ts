@@ -101,12 +101,15 @@ async function inferSteps(target: Surveyed, workflow: FamilyTask): Promise<reado
 }
 
 function listRuns({ taskId, run, spec }: FamilyTask): readonly Run[] {
-  const own = Array.from({ length: run + 1 }, (_, redriven) => ({ taskId, redriven, number: redriven }));
-  return [...readResumes(spec).map((one, at, all) => ({ ...one, number: at - all.length })), ...own];
+  const own = Array.from({ length: run + 1 }, (_, number) => ({ taskId, run: number, number }));
+  return [
+    ...readResumes(spec).map((one, at, all) => ({ taskId: one.taskId, run: one.redriven, number: at - all.length })),
+    ...own,
+  ];
 }
 
-function findRun(runs: readonly Run[], taskId: string | undefined, redriven: number | undefined): number | undefined {
-  return runs.find((run) => run.taskId === taskId && run.redriven === redriven)?.number;
+function findRun(runs: readonly Run[], taskId: string | undefined, ownRun: number | undefined): number | undefined {
+  return runs.find((run) => run.taskId === taskId && run.run === ownRun)?.number;
 }
 
 /** The tags of a task name its step and item. Its id confirms them, and tells the run. */
@@ -141,8 +144,8 @@ function toMarker(layout: Layout, owner: TaskId, name: string): Marker {
 }
 
 function toFact({ owner, name }: Marker, runs: readonly Run[]): FamilyEntry | undefined {
-  const [, fact = '', redriven, step = ''] = FACT_MARKER.exec(name) ?? [];
-  const run = findRun(runs, owner, Number(redriven));
+  const [, fact = '', ownRun, step = ''] = FACT_MARKER.exec(name) ?? [];
+  const run = findRun(runs, owner, Number(ownRun));
   if (run === undefined) return undefined;
   if (fact === 'tolerated') return { kind: 'tolerated', step, run };
   return { kind: 'list', step, run, digest: fact.slice('items_'.length) };
@@ -179,8 +182,8 @@ async function inferWaits({ client, layout }: Target, runs: readonly Run[]): Pro
   const waits: FamilyEntry[] = [];
   for (const taskId of new Set(runs.flatMap((run) => (run.number < 0 ? run.taskId : [])))) {
     for (const { name } of (await readJournal(client, { layout, taskId }))?.entries ?? []) {
-      const [, step, redriven = 0] = WAIT_NAME.exec(name) ?? [];
-      const run = findRun(runs, taskId, Number(redriven));
+      const [, step, ownRun = 0] = WAIT_NAME.exec(name) ?? [];
+      const run = findRun(runs, taskId, Number(ownRun));
       if (step !== undefined && run !== undefined) waits.push({ kind: 'wait', step, run, taskId, name });
     }
   }

@@ -32,7 +32,7 @@ export interface Claim {
   /** For a manual retry: when the task was stored. Its throttle keeps counting from then. */
   readonly storedAt?: number | undefined;
   /** Set for a manual retry, whose spec is not written again. */
-  readonly isRerun?: boolean;
+  readonly isRetried?: boolean;
   /** For a manual retry: whether an earlier run has left a journal. */
   readonly hasJournal?: boolean | undefined;
 }
@@ -118,7 +118,7 @@ function findAfter(found: FoundKey | undefined): NonNullable<UniqueRecord['after
  * one, so it is unknown. Otherwise the task names itself, because it may have to clean up even if it is cancelled
  * before it starts.
  */
-function findRerunAfter(taskId: TaskId, found: FoundKey | undefined): TaskId | undefined {
+function findRetryAfter(taskId: TaskId, found: FoundKey | undefined): TaskId | undefined {
   const after = findAfter(found);
   return after === 'none' || after === taskId ? taskId : undefined;
 }
@@ -131,14 +131,14 @@ function findPredecessor(found: FoundKey): TaskId | undefined {
   return isHolding(found) && isEnding ? found.taskId : undefined;
 }
 
-function buildRecord({ taskId, spec, found, isRerun, hasJournal, storedAt }: Claim): UniqueRecord {
+function buildRecord({ taskId, spec, found, isRetried, hasJournal, storedAt }: Claim): UniqueRecord {
   const { unique, submittedAt } = spec;
   const isReplacement = isReplacing({ spec, found });
   const isInherited = found !== undefined && (isReplacement || !isAbandoned(found));
   const since = (isReplacement ? found?.since : undefined) ?? submittedAt;
   const storedSince = isReplacement && found?.since !== undefined ? found.storedSince : 0;
   const follows = found && findPredecessor(found);
-  const after = isRerun === true ? findRerunAfter(taskId, found) : findAfter(found);
+  const after = isRetried === true ? findRetryAfter(taskId, found) : findAfter(found);
   return {
     taskId,
     ...(unique?.while === undefined ? {} : { while: unique.while }),

@@ -4,14 +4,13 @@ import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ReleaseCheck } from '@reeve/agent/unpack';
-import { CodedError, messageOf } from '@reeve/base';
+import { CodedError, formatNames, messageOf } from '@reeve/base';
 import { create, list, type ReadEntry } from 'tar';
 import { refusal, usageError } from '../cli-error.ts';
 import { parseRequirements, type ReleaseRequirements } from './release-dependencies.ts';
 import { findLikelySecrets, IGNORE_FILE, listReleaseFiles } from './release-files.ts';
 
 const MANIFEST = 'package.json';
-const LISTED_MAX = 10;
 
 /** Names that tar would read as another archive to include (`@name`) or as a Windows path. */
 const AMBIGUOUS_NAME = /^(@|\\|[a-z]:)/i;
@@ -124,14 +123,9 @@ function refuseSecrets(paths: readonly string[], { source, allowSecrets }: Expec
     ? `List them in ${join(source, IGNORE_FILE)}`
     : 'Remove them from the archive';
   throw refusal(
-    `Release ${source} contains likely secrets: ${listSome(secrets)}`,
+    `Release ${source} contains likely secrets: ${formatNames(secrets)}`,
     `${exclude}, and give the workers their secrets with "secrets" in the fleet file. To upload them to the hosts, add "allowSecrets: ${JSON.stringify(secrets.slice(0, 1)).replaceAll('"', "'")}" there.`,
   );
-}
-
-export function listSome(paths: readonly string[]): string {
-  const more = paths.length > LISTED_MAX ? ` and ${paths.length - LISTED_MAX} more` : '';
-  return paths.slice(0, LISTED_MAX).join(', ') + more;
 }
 
 function requireHandlers(paths: readonly string[], { source, handlers }: Expected): void {

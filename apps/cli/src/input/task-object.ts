@@ -1,6 +1,6 @@
 import { CodedError, DURATION_MS_MAX, messageOf, nearest } from '@reeve/base';
 import type { ReeveFacts, SubmitOptions, TaskRequest } from '@reeve/sdk';
-import { optionSchemas } from '@reeve/sdk/option-schemas';
+import { commandTaskSchema, handlerTaskSchema } from '@reeve/sdk/option-schemas';
 import { resolveOptions } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { quote } from '../cli-error.ts';
@@ -28,19 +28,14 @@ function amountField(number: z.ZodInt, parse: (text: string) => number) {
   });
 }
 
-const handlerLine = z.strictObject({ handler: z.string().min(1), payload: z.unknown().optional(), ...optionSchemas });
-const commandLine = z.strictObject({
-  argv: z.array(z.string()).optional(),
-  shell: z.string().optional(),
-  cwd: z.string().optional(),
-  env: z.record(z.string(), z.string()).optional(),
-  ...optionSchemas,
-});
 /** Compiled on first use. The interpreter tries each absent option of each line, which costs more than submitting it. */
 const compiledLines = new Map<z.ZodType<SubmitOptions>, z.ZodType<SubmitOptions>>();
 const compile = (schema: z.ZodType<SubmitOptions>) => z.compile(schema);
 /** All fields of a task in a file. */
-export const TASK_FIELDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };
+export const TASK_FIELDS: Readonly<Record<string, unknown>> = {
+  ...handlerTaskSchema.shape,
+  ...commandTaskSchema.shape,
+};
 
 /** Reads the task that an object in a file describes: `handler`, `argv` or `shell`, and any task options. */
 export function readTask(value: unknown): Parsed<TaskRequest> {
@@ -48,11 +43,11 @@ export function readTask(value: unknown): Parsed<TaskRequest> {
   if (!('handler' in value || 'argv' in value || 'shell' in value))
     return { problem: 'must have "handler", "argv" or "shell"' };
   const read = readAs(
-    compiledLines.getOrInsertComputed('handler' in value ? handlerLine : commandLine, compile),
+    compiledLines.getOrInsertComputed('handler' in value ? handlerTaskSchema : commandTaskSchema, compile),
     value,
   );
   if ('problem' in read) return read;
-  const task: Record<string, unknown> = 'handler' in value ? { ...read.value } : { argv: [], ...read.value };
+  const task: Record<string, unknown> = { ...read.value };
   try {
     return { value: resolveOptions(task) as unknown as TaskRequest };
   } catch (error) {

@@ -70,3 +70,8 @@ export function formatZxid(zxid: number): string {
 export function isLoopback(host: string): boolean {
   return /^(localhost|127\.\d+\.\d+\.\d+|::1)$/i.test(host);
 }
+
+/** Lists the first `max` names, and counts the others. */
+export function formatNames(names: readonly string[], max = 10): string {
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
+}

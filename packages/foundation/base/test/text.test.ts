@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { decodeText, isNestedDeeper } from '@reeve/base';
+import { decodeText, formatNames, isNestedDeeper } from '@reeve/base';
 
 const utf16 = Buffer.from('{"é": 1}', 'utf16le');
 
@@ -38,4 +38,9 @@ describe('isNestedDeeper()', () => {
     expect(isNestedDeeper(padded, levels)).toBe(false);
     expect(isNestedDeeper(padded, levels - 1)).toBe(true);
   });
+});
+
+test('formatNames() counts the names beyond its limit', () => {
+  expect(formatNames(['a', 'b'], 2)).toBe('a, b');
+  expect(formatNames(['a', 'b', 'c'], 2)).toBe('a, b and 1 more');
 });

@@ -1,10 +1,10 @@
 /** Decides when a durable task undoes its steps, and when it is done with that. */
 
+import { formatNames } from '@reeve/base';
 import type { Cut, JournalEntry, TaskError, TaskId } from '@reeve/tasks';
 import { cutText } from '@reeve/tasks';
 import {
   describeStep,
-  formatNames,
   ORDER_PREFIX,
   parseUndoName,
   toClause,

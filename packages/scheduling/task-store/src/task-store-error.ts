@@ -1,4 +1,4 @@
-import { CodedError, unreachable } from '@reeve/base';
+import { CodedError, formatNames, unreachable } from '@reeve/base';
 import { BLOB_STORE_ADVICE, type NamespaceBounds, type TaskId } from '@reeve/tasks';
 
 /** Maximum number of names listed in a message. */
@@ -128,6 +128,5 @@ function formatMessage(facts: TaskStoreFacts): string {
 /** Lists the existing names, which makes a typo easy to spot. */
 function knownNames(names: readonly string[] = []): string {
   if (names.length === 0) return '';
-  const more = names.length > NAMES_SHOWN ? `, and ${names.length - NAMES_SHOWN} more` : '';
-  return ` (available: ${names.slice(0, NAMES_SHOWN).join(', ')}${more})`;
+  return ` (available: ${formatNames(names, NAMES_SHOWN)})`;
 }

@@ -1,4 +1,4 @@
-import { formatDuration } from '@reeve/base';
+import { formatDuration, formatNames } from '@reeve/base';
 import {
   awaitsCheck,
   type FleetSpec,
@@ -15,7 +15,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { resolveAuthor, retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
 import { followRollout } from '../../fleets/follow-rollout.ts';
-import { listSome, type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
+import { type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
 import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
@@ -117,8 +117,8 @@ function describeRelease(name: string, release: ReleaseSummary): string {
   const { digest, files, bytes, unpackedBytes, likelySecrets, skipped } = release;
   const size = `${formatBytes(unpackedBytes)} (${formatBytes(bytes)} compressed)`;
   const lines = [`${name}  release ${digest.slice(0, 12)}: ${count(files, 'file')}, ${size}`];
-  if (skipped.length > 0) lines.push(`${name}  skipped sockets, pipes and devices: ${listSome(skipped)}`);
-  if (likelySecrets.length > 0) lines.push(`${name}  includes, by allowSecrets: ${listSome(likelySecrets)}`);
+  if (skipped.length > 0) lines.push(`${name}  skipped sockets, pipes and devices: ${formatNames(skipped)}`);
+  if (likelySecrets.length > 0) lines.push(`${name}  includes, by allowSecrets: ${formatNames(likelySecrets)}`);
   return lines.join('\n');
 }
 

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { addAbortSignal } from 'node:stream';
 import { AccessRules } from '@reeve/access';
-import { messageOf, TextError } from '@reeve/base';
+import { formatNames, messageOf, TextError } from '@reeve/base';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import type { Client } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
@@ -33,7 +33,6 @@ import { withZnodeClient } from './read.ts';
 /** The server's own subtree, which is not exported. */
 const SYSTEM_ZNODES: ReadonlySet<string> = new Set(['zookeeper']);
 /** Maximum number of conflicts to list. */
-const LISTED_MAX = 10;
 
 /** Parsed options of `reeve znode export`. */
 export interface RawExport {
@@ -173,12 +172,10 @@ async function buildPlan(options: ImportOptions, { znodes }: Export, root: strin
 function refuseConflicts(plan: readonly Planned[], conflicts: ConflictChoice): void {
   const met = plan.filter(({ action }) => action === 'conflict').map(({ path }) => path);
   if (conflicts !== 'refuse' || met.length === 0) return;
-  const named = met.slice(0, LISTED_MAX).join(', ');
-  const more = met.length > LISTED_MAX ? ` and ${met.length - LISTED_MAX} more` : '';
   const advice =
     'Nothing was written. Pass --conflicts overwrite or --conflicts skip, or choose another path with --into.';
   const facts = { code: 'different', exitCode: EXIT_CODES.refused, advice } as const;
-  throw new CliError(facts, `Existing znodes differ from the export: ${named}${more}`);
+  throw new CliError(facts, `Existing znodes differ from the export: ${formatNames(met)}`);
 }
 
 async function showPlan(output: Output, plan: readonly Planned[]): Promise<undefined> {

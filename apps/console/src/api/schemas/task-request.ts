@@ -1,31 +1,14 @@
-import { optionSchemas } from '@reeve/sdk/option-schemas';
+import { commandTaskSchema, handlerTaskSchema, optionSchemas } from '@reeve/sdk/option-schemas';
 import * as z from 'zod';
 
 export const taskOptions = optionSchemas;
 
-const handlerTask = z
-  .strictObject({
-    handler: z.string().min(1).describe('Name of the handler to run.'),
-    payload: z
-      .unknown()
-      .optional()
-      .describe('Any JSON value, passed to the handler. A `$reeve` tag stands for a rich value, such as a Date.'),
-    ...taskOptions,
-  })
-  .meta({ id: 'HandlerTaskRequest' });
+const handlerTask = handlerTaskSchema.meta({ id: 'HandlerTaskRequest' });
 
-const commandTask = z
-  .strictObject({
-    argv: z
-      .array(z.string())
-      .default([])
-      .describe('Program and arguments. With "shell", the values of $0, $1 and so on.'),
-    shell: z.string().exactOptional().describe('Command line to run with sh -c.'),
-    cwd: z.string().exactOptional().describe('Working directory.'),
-    env: z.record(z.string(), z.string()).exactOptional().describe('Additional environment variables.'),
-    ...taskOptions,
-  })
-  .meta({ id: 'CommandTaskRequest', description: 'Requires "argv" or "shell", and the "commands" right.' });
+const commandTask = commandTaskSchema.meta({
+  id: 'CommandTaskRequest',
+  description: 'Requires "argv" or "shell", and the "commands" right.',
+});
 
 /** Mirrors the SDK's `TaskRequest`. The SDK validates the values. */
 export const taskRequest = z

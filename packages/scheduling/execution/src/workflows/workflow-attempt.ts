@@ -1,9 +1,8 @@
-import { messageOf } from '@reeve/base';
+import { formatNames, messageOf } from '@reeve/base';
 import {
   classifyWork,
   type FamilyRecord,
   findCanceller,
-  formatNames,
   listStepReceivers,
   type TaskError,
   type TaskId,

@@ -1,3 +1,4 @@
+import { formatNames } from '@reeve/base';
 import type { PlannedCall } from '@reeve/run-log';
 import type { TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
@@ -36,7 +37,7 @@ export function refusedError(taskId: TaskId, { reason, inPlace, isCorrected }: R
   const names = inPlace.map(
     (call) => quoteValue(call.name) + (call.taskId === taskId ? '' : ` of task ${call.taskId}`),
   );
-  const work = names.length === 0 ? '' : `: ${formatList(names, NAMED_MAX)}`;
+  const work = names.length === 0 ? '' : `: ${formatNames(names, NAMED_MAX)}`;
   return new ReeveError(
     { code: 'retry_refused', taskId, reason, inPlace: inPlace.slice(0, LISTED_MAX), advice },
     `The retry of task ${taskId} is refused, because ${problem}${work}.`,
@@ -73,15 +74,11 @@ export function unknownStartError(
   known: Iterable<string>,
 ): ReeveError {
   const list =
-    formatList(
+    formatNames(
       [...new Set(known)].map((name) => quoteValue(name)),
       KNOWN_NAMED_MAX,
     ) || 'none';
   return from === undefined
     ? invalidArgument(`The task has no work of release ${quoteValue(fromRelease)}. Releases of the steps: ${list}.`)
     : invalidArgument(`Unknown step ${quoteValue(from)}. Recorded steps: ${list}.`);
-}
-
-function formatList(names: readonly string[], max: number): string {
-  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
 }

@@ -1,8 +1,9 @@
 /* A task that ends without its handler cannot name the undos that it skips, so they are read from its log. */
 
+import { formatNames } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { FamilyLog, type FamilyTask, listOpenUndos, readFamilyOutlines } from '@reeve/task-store';
-import { formatNames, type Layout, type TaskError, type TaskId, type TaskStatus, toClause } from '@reeve/tasks';
+import { type Layout, type TaskError, type TaskId, type TaskStatus, toClause } from '@reeve/tasks';
 
 interface Target {
   readonly client: Coordination;

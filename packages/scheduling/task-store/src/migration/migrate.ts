@@ -1,4 +1,4 @@
-import { codeOf, ignoreCodes, messageOf, tryParseJson } from '@reeve/base';
+import { codeOf, formatNames, ignoreCodes, messageOf, tryParseJson } from '@reeve/base';
 import type { Target } from '../families/family-task.ts';
 import { addPlainFolders, listRequiredFolders } from '../initialise.ts';
 import type { PrimaryStore } from '../primary-store.ts';
@@ -8,8 +8,6 @@ import type { MigrationContext } from './migration-step.ts';
 import { listOtherProcesses } from './other-processes.ts';
 import { STEPS } from './steps.ts';
 import { surveyTasks, type TaskSurvey } from './task-survey.ts';
-
-const PROCESSES_NAMED_MAX = 5;
 
 export interface MigrationOptions extends Target {
   readonly store: Pick<PrimaryStore, 'write' | 'since' | 'epoch'>;
@@ -44,8 +42,7 @@ export async function checkMigration(target: Target): Promise<boolean> {
   await prepareMigration(target);
   const others = (await listOtherProcesses(target)).flatMap(({ description, isIdle }) => (isIdle ? [] : description));
   if (others.length === 0) return true;
-  const more = others.length > PROCESSES_NAMED_MAX ? ` and ${others.length - PROCESSES_NAMED_MAX} more` : '';
-  const reason = `Stop the processes of the earlier version: ${others.slice(0, PROCESSES_NAMED_MAX).join(', ')}${more}.`;
+  const reason = `Stop the processes of the earlier version: ${formatNames(others)}.`;
   throw new TaskStoreError({ code: 'migration_blocked', root: target.layout.root, reason });
 }
 

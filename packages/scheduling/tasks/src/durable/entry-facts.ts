@@ -2,8 +2,6 @@
 import type { JournalEntry, TaskStatus } from '../records/task.ts';
 import { parseChildEntryName } from './entry-names.ts';
 
-const NAMED_MAX = 10;
-
 /** Whether a cancellation or a limit has ended the step or wait. */
 export function isInterrupted({ state, error }: JournalEntry): boolean {
   return state === 'failed' && error?.code === 'aborted';
@@ -34,12 +32,6 @@ export function withOpenUndo(status: TaskStatus): TaskStatus {
 export function describeStep(name: string): string {
   const childKey = parseChildEntryName(name);
   return childKey === undefined ? `step ${JSON.stringify(name)}` : `child ${JSON.stringify(childKey)}`;
-}
-
-/** Lists the first few names, and counts the others. */
-export function formatNames(names: readonly string[]): string {
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : '';
-  return names.slice(0, NAMED_MAX).join(', ') + more;
 }
 
 /** Drops the full stop of a message that another clause follows. */

@@ -3,7 +3,7 @@
 from ._batch import batch_handler
 from ._calls.children import AsyncChild, Child
 from ._calls.wire import StepFailedError
-from ._context import BatchContext, BatchItem, Context, ScheduleTick, Shard, Stored, StreamWriter, TaskContext
+from ._context import BatchContext, BatchItem, Context, Stored, StreamWriter
 from ._definitions import Handler, durable_handler, handler
 from ._durable.calls import Call, DurableChild
 from ._durable.context import DurableContext, ReceivedSignal, StepOptions, StepStream
@@ -27,6 +27,7 @@ from ._producer.schedule_calls import ScheduleOptions
 from ._producer.schedules import AsyncSchedules, Schedules
 from ._producer.stream_response import AsyncStreamResponse, StreamResponse
 from ._producer.task import AsyncTask, Task
+from ._task_context import ScheduleTick, Shard, TaskContext
 from ._worker.worker import Worker
 
 __all__ = [

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import functools
-import math
 import threading
-import warnings
 from collections.abc import Callable, Coroutine, Generator, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timezone
-from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from ._calls.children import AsyncChild, Child, ChildCalls
 from ._calls.wire import to_emit, to_submit
@@ -19,6 +17,7 @@ from ._encryption.cipher import limit_plaintext
 from ._errors import ReeveError, invalid_argument
 from ._events import EmitOptions, Emitted, Event, to_emitted
 from ._options import TaskOptions
+from ._task_context import TaskContext, to_datetime
 from ._values.codec import UNKNOWN_TYPE, decode
 from ._worker.link import StopReason
 from ._worker.outcome import VALUE_BYTES_MAX, serialize
@@ -31,31 +30,9 @@ P = TypeVar("P")
 R = TypeVar("R")
 
 CHUNK_BYTES_MAX = 64 * 1024
-NOTE_LENGTH_MAX = 120
 STREAM_NAME_LENGTH_MAX = 200
 
 _children_lock = threading.Lock()
-
-
-@dataclass(frozen=True)
-class ScheduleTick:
-    """The run of a schedule that has submitted a task."""
-
-    name: str
-    at: datetime
-    """The scheduled time, not the actual start time."""
-    previous_at: datetime | None
-    missed: int
-    """The number of missed ticks that this run also covers."""
-    reason: Literal["tick", "run", "backfill"]
-
-
-@dataclass(frozen=True)
-class Shard:
-    """One part of a task with the option `shards`. `index` runs from 0 to `count` - 1."""
-
-    index: int
-    count: int
 
 
 class Stored:
@@ -81,91 +58,6 @@ class StreamWriter:
         """Appends up to 64 KiB. It waits only while many chunks are not stored yet."""
         text = serialize_live(chunk, "chunk", self._run)
         return Stored(self._run, self._run.write(self._name, text))
-
-
-class TaskContext:
-    """Information about the current attempt."""
-
-    def __init__(self, run: Run) -> None:
-        self._run = run
-
-    @property
-    def task_id(self) -> str:
-        """The same in all attempts, so it can serve as an idempotency key."""
-        return self._run.task["taskId"]
-
-    @property
-    def handler(self) -> str:
-        """The name of the handler."""
-        return self._run.task["handler"]
-
-    @property
-    def queue(self) -> str:
-        """The queue of the task."""
-        return self._run.task["queue"]
-
-    @property
-    def worker_id(self) -> str:
-        """The id under which this worker is registered."""
-        return self._run.task["workerId"]
-
-    @property
-    def attempt(self) -> int:
-        """The attempt number, starting at 1. Unlike the CLI, it counts each resumption of a durable task."""
-        return self._run.task["attempt"]
-
-    @property
-    def retries_left(self) -> int:
-        """How many retries remain if this attempt fails; 0 in the last attempt."""
-        return self._run.task.get("retriesLeft", 0)
-
-    @property
-    def deferrals(self) -> int:
-        """How many earlier attempts have raised `RetryAfter`."""
-        return self._run.task.get("deferrals", 0)
-
-    @property
-    def fence(self) -> int:
-        """The fencing token, which increases with every attempt. Let external systems reject older ones."""
-        return self._run.task["fence"]
-
-    @property
-    def tags(self) -> Mapping[str, str]:
-        """The tags that the task was submitted with."""
-        return dict(self._run.task.get("tags", {}))
-
-    @property
-    def submitted_at(self) -> datetime:
-        """When the task was submitted, in UTC."""
-        return _to_datetime(self._run.task["submittedAt"])
-
-    @property
-    def schedule(self) -> ScheduleTick | None:
-        """The run of the schedule that has submitted the task, if any."""
-        tick = self._run.task.get("schedule")
-        if tick is None:
-            return None
-        previous = _to_datetime(tick["previousAt"]) if "previousAt" in tick else None
-        return ScheduleTick(tick["name"], _to_datetime(tick["at"]), previous, tick["missed"], tick["reason"])
-
-    @property
-    def shard(self) -> Shard | None:
-        """With the option `shards`: the part of the work that this task does."""
-        shard = self._run.task.get("shard")
-        return None if shard is None else Shard(shard["index"], shard["count"])
-
-    @property
-    def trace(self) -> Mapping[str, str]:
-        """The W3C headers `traceparent` and `tracestate` of the submit, if it was traced."""
-        return {name: value for name, value in self._run.task.get("trace", {}).items() if name != "as"}
-
-    def progress(self, fraction: float, note: str = "") -> None:
-        """Reports progress from 0 to 1. Cheap enough to call often: only the latest value is kept."""
-        fraction = float(fraction)
-        if fraction > 1.000001:
-            warnings.warn("Progress above 1 is shown as 100%. Pass a fraction, such as 0.5 for 50%.", stacklevel=2)
-        fraction = 0.0 if math.isnan(fraction) else min(1.0, max(0.0, fraction))
-        self._run.link.progress(fraction, str(note)[:NOTE_LENGTH_MAX])
 
 
 class PlainContext(TaskContext):
@@ -223,7 +115,7 @@ class BatchContext(PlainContext):
                 retries_left=task.get("retriesLeft", 0),
                 deferrals=task.get("deferrals", 0),
                 fence=task["fence"],
-                submitted_at=_to_datetime(task["submittedAt"]),
+                submitted_at=to_datetime(task["submittedAt"]),
                 tags=dict(task.get("tags", {})),
             )
             for task in tasks
@@ -361,10 +253,6 @@ def serialize_live(value: object, what: str, run: Run) -> bytes:
     """Returns the JSON text of a chunk or of the published state."""
     bytes_max = limit_plaintext(CHUNK_BYTES_MAX) if run.is_encrypted else CHUNK_BYTES_MAX
     return serialize(value, what=what, code="stream_invalid", bytes_max=bytes_max, annotation=UNKNOWN_TYPE)
-
-
-def _to_datetime(epoch_ms: float) -> datetime:
-    return datetime.fromtimestamp(epoch_ms / 1000, timezone.utc)
 
 
 def is_on_event_loop() -> bool:

@@ -10,6 +10,10 @@ from collections.abc import Callable
 from typing import Any, Literal
 
 from ._errors import invalid_argument
+from ._task_context import TaskContext
+
+# An application may import these for the type checker only.
+_CONTEXT_NAMES = ("Context", "BatchContext", "DurableContext", "TaskContext")
 
 
 def read_signature(function: Callable[..., Any]) -> inspect.Signature:
@@ -57,17 +61,12 @@ def list_parameters(function: Callable[..., Any], name: str) -> list[inspect.Par
 def _read_meaning(
     function: Callable[..., Any], parameter: inspect.Parameter
 ) -> Literal["context", "other", "any", "unresolved"]:
-    # Their modules import this one.
-    from ._context import BatchContext, Context, TaskContext
-    from ._durable.context import DurableContext
-
-    contexts = (Context, BatchContext, DurableContext, TaskContext)
-    names = {**{one.__name__: one for one in contexts}, "reeve_tasks": sys.modules["reeve_tasks"]}
+    names = {**dict.fromkeys(_CONTEXT_NAMES, TaskContext), "reeve_tasks": sys.modules["reeve_tasks"]}
     try:
         members = _list_members(resolve_annotation(function, parameter.annotation, **names))
     except (NameError, AttributeError, TypeError):
         return "unresolved"
-    if any(one in (*TaskContext.__subclasses__(), *contexts) for one in members):
+    if any(TaskContext in getattr(one, "__mro__", ()) for one in members):
         return "context"
     is_open = any(one in (Any, object) or getattr(one, "_is_protocol", False) for one in members)
     return "any" if is_open else "other"

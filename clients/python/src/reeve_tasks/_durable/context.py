@@ -11,7 +11,7 @@ from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
 
 from .._calls.wire import to_emit, to_submit
-from .._context import STREAM_NAME_LENGTH_MAX, TaskContext, serialize_live
+from .._context import STREAM_NAME_LENGTH_MAX, serialize_live
 from .._definitions import Handler
 from .._durations import Duration, to_ms
 from .._eager import eager
@@ -19,6 +19,7 @@ from .._errors import ReeveError, quote, suggest
 from .._events import EmitOptions, Emitted, Event, to_emitted
 from .._json import InvalidValueError, to_json
 from .._options import TaskOptions, to_camel_case, to_time, without_none
+from .._task_context import TaskContext
 from .._values.codec import decode, encode
 from .._values.decoders import find_decoder
 from .._worker.link import Json

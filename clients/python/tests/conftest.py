@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from .cluster import Cluster
+from .support.cluster import Cluster
 
 
 @pytest.fixture(scope="session")

@@ -14,7 +14,7 @@ import pytest
 from reeve_tasks import DoNotRetry, DurableContext, ReeveError, RetryAfter, durable_handler, handler
 from reeve_tasks._durable.ends import describe_step_error
 from reeve_tasks._durable.results import find_result_type
-from reeve_tasks._worker.outcome import describe_exception
+from reeve_tasks._running.outcome import describe_exception
 from reeve_tasks.testing import run_handler
 
 needs_groups = pytest.mark.skipif(sys.version_info < (3, 11), reason="requires Python 3.11")

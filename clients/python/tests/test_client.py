@@ -38,7 +38,7 @@ from reeve_tasks import (
 from reeve_tasks._http import io, limited, transport
 from reeve_tasks._http.deadline import Deadline
 
-from .fake_console import SILENCE, Cut, FakeConsole, Received, accept, cut_events, problem, respond
+from .support.fake_console import SILENCE, Cut, FakeConsole, Received, accept, cut_events, problem, respond
 
 Serve: TypeAlias = Callable[..., FakeConsole]
 Connect: TypeAlias = Callable[..., Any]

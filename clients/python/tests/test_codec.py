@@ -21,8 +21,8 @@ from reeve_tasks._json import dumps
 from reeve_tasks._values.codec import UNKNOWN_TYPE, decode, decode_recorded, encode
 from reeve_tasks._values.decoders import find_decoder
 
-from .cluster import ROOT
-from .generated_values import Generator, Parcel, Patch, describe
+from .support.cluster import ROOT
+from .support.generated_values import Generator, Parcel, Patch, describe
 
 VECTORS = json.loads((ROOT / "test/vectors/values.json").read_text("utf-8"))
 BERLIN = ZoneInfo("Europe/Berlin")

@@ -24,11 +24,11 @@ from reeve_tasks._durable.ends import describe_handler_error
 from reeve_tasks._durable.results import find_result_type
 from reeve_tasks._durable.tries import Try, Work
 from reeve_tasks._encryption.keyring import Keyring
+from reeve_tasks._running.event_loop import HandlerLoop
+from reeve_tasks._running.outcome import to_stopped
+from reeve_tasks._running.run import Run
+from reeve_tasks._running.threads import TrackingExecutor
 from reeve_tasks._worker.attempt import Attempt
-from reeve_tasks._worker.event_loop import HandlerLoop
-from reeve_tasks._worker.outcome import to_stopped
-from reeve_tasks._worker.run import Run
-from reeve_tasks._worker.threads import TrackingExecutor
 
 ROOM = 1_000_000
 REQUEST = {"id": "1 pay", "idempotencyKey": "key", "attempt": 1}
@@ -255,8 +255,8 @@ EXIT_DURING_STEP = """
 import asyncio, threading
 from types import SimpleNamespace
 from reeve_tasks._durable.tries import Try, Work
-from reeve_tasks._worker.event_loop import HandlerLoop
-from reeve_tasks._worker.run import Run
+from reeve_tasks._running.event_loop import HandlerLoop
+from reeve_tasks._running.run import Run
 
 run, loop, has_begun = Run({}, SimpleNamespace(post=lambda message: None)), HandlerLoop(), threading.Event()
 

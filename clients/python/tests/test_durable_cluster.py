@@ -20,19 +20,19 @@ import pytest
 import reeve_tasks
 from reeve_tasks import Chunk, Reeve, ReeveError, Reset, Task
 
-from . import durable_app as app
-from .cluster import Cluster, Console, eventually, find_free_port
-from .durable_scenarios import QUEUE, SCENARIOS, WRITES_LOG, read_effects
+from .apps import durable_app as app
+from .apps.durable_scenarios import QUEUE, SCENARIOS, WRITES_LOG, read_effects
+from .support.cluster import Cluster, Console, eventually, find_free_port
 
-TESTS = Path(__file__).parent
+APPS = Path(__file__).with_name("apps")
 WAIT = "60s"
 
 
 def start_worker(
     cluster: Cluster, queue: str, *flags: str, module: str = "durable_app", url: str | None = None, **env: str
 ) -> subprocess.Popen[bytes]:
-    paths = f"{TESTS.parent}:{Path(reeve_tasks.__file__).parents[1]}"
-    argv = (sys.executable, "-m", "reeve_tasks", "worker", f"tests.{module}", "--queues", queue, *flags)
+    paths = f"{APPS.parents[1]}:{Path(reeve_tasks.__file__).parents[1]}"
+    argv = (sys.executable, "-m", "reeve_tasks", "worker", f"tests.apps.{module}", "--queues", queue, *flags)
     return cluster.spawn(
         *argv, env={"PYTHONPATH": paths, "REEVE_CONSOLE": url or cluster.url, "REEVE_RELEASE": "v0", **env}
     )
@@ -108,7 +108,7 @@ def read_text(task: Task[Any]) -> list[object]:
 @pytest.mark.long
 @pytest.mark.usefixtures("stable")
 def test_works_with_typescript(cluster: Cluster, reeve: Reeve) -> None:
-    cluster.start_node_worker(TESTS / "durable_handlers.mjs", app.NODE_QUEUE)
+    cluster.start_node_worker(APPS / "durable_handlers.mjs", app.NODE_QUEUE)
     assert reeve.submit("callsPython", app.STABLE_QUEUE, queue=app.NODE_QUEUE).result(WAIT) == [3, 6]
     twins = [reeve.submit(app.twin, queue=app.STABLE_QUEUE), reeve.submit("nodeTwin", queue=app.NODE_QUEUE)]
     assert [task.finished(WAIT)["error"]["code"] for task in twins] == ["step_failed"] * 2
@@ -419,7 +419,7 @@ def test_the_release_check_leaves_python_tasks_unchecked(cluster: Cluster, reeve
     eventually(lambda: any(one["name"] == "go" for one in read_steps(cluster, task)), "it waits")
     worker.terminate()
     assert worker.wait(60) == 0
-    report = cluster.cli("check-release", str(TESTS / "durable_handlers.mjs"), "--queues", queue, "--json")
+    report = cluster.cli("check-release", str(APPS / "durable_handlers.mjs"), "--queues", queue, "--json")
     ((group,),) = (one["groups"] for one in json.loads(report)["handlers"])
     assert (group["severity"], "not checked" in group["message"]) == ("note", True)
 

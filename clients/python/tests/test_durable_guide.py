@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from .cluster import ROOT
+from .support.cluster import ROOT
 
 
 def test_the_examples_of_the_guide_pass(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

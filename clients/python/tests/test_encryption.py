@@ -19,7 +19,7 @@ from reeve_tasks._encryption.records import decrypt_record
 from reeve_tasks._json import dumps
 from reeve_tasks._worker.live_log import LiveLog
 
-from .cluster import ROOT
+from .support.cluster import ROOT
 
 VECTORS = json.loads((ROOT / "test/vectors/encryption.json").read_text("utf-8"))
 KEYS: dict[str, str] = VECTORS["keys"]

@@ -19,8 +19,8 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 import reeve_tasks
 from reeve_tasks import AsyncReeve, Chunk, Encryption, Published, Reeve, ReeveError, Signal, TaskRequest, new_task_id
 
-from .cluster import REEVE, WAIT_SECONDS, Cluster, eventually
-from .encryption_app import adopt, chatter, echo, fail, order, relay, spread, stray, undone
+from .apps.encryption_app import adopt, chatter, echo, fail, order, relay, spread, stray, undone
+from .support.cluster import REEVE, WAIT_SECONDS, Cluster, eventually
 
 HERE = Path(__file__).parent
 SECRET = "card-4242-of-Ada"
@@ -43,8 +43,8 @@ def key_file(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def reeve(cluster: Cluster, key_file: Path) -> Iterator[Reeve]:
     paths = os.pathsep.join([str(HERE.parent), str(Path(reeve_tasks.__file__).parents[1])])
     env = {"REEVE_CONSOLE": cluster.url, "PYTHONPATH": paths, "REEVE_ENCRYPTION_KEY_FILE": str(key_file)}
-    python = (sys.executable, "-m", "reeve_tasks", "worker", "tests.encryption_app", "--queues")
-    node = (*REEVE, "worker", "--handlers", str(HERE / "encryption_handlers.mjs"), "--queues")
+    python = (sys.executable, "-m", "reeve_tasks", "worker", "tests.apps.encryption_app", "--queues")
+    node = (*REEVE, "worker", "--handlers", str(HERE / "apps/encryption_handlers.mjs"), "--queues")
     workers = [
         cluster.spawn(*python, THREADS, env=env),
         cluster.spawn(*python, PROCESSES, "--processes", "1", env={**env, "REEVE_ENCRYPTION_KEY_ID": "new"}),

@@ -16,8 +16,8 @@ import reeve_tasks
 from reeve_tasks import AsyncReeve, Encryption, Event, Handler, Reeve, ReeveError, event_row
 from reeve_tasks.testing import run_handler
 
-from .cluster import WAIT_SECONDS, Cluster, eventually
-from .event_app import QUEUE, User, announce, announce_durably, announce_twice, signed_up, welcome
+from .apps.event_app import QUEUE, User, announce, announce_durably, announce_twice, signed_up, welcome
+from .support.cluster import WAIT_SECONDS, Cluster, eventually
 
 KEYS = {"main": base64.b64encode(os.urandom(32)).decode()}
 ANNOUNCERS = pytest.mark.parametrize("announcer", [announce, announce_durably], ids=["plain", "durable"])
@@ -29,7 +29,9 @@ def reeve(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterato
     (key_file := tmp_path_factory.mktemp("keys") / "keys.json").write_text(json.dumps(KEYS))
     paths = os.pathsep.join([str(Path(__file__).parents[1]), str(Path(reeve_tasks.__file__).parents[1])])
     env = {"REEVE_CONSOLE": cluster.url, "PYTHONPATH": paths, "REEVE_ENCRYPTION_KEY_FILE": str(key_file)}
-    worker = cluster.spawn(sys.executable, "-m", "reeve_tasks", "worker", "tests.event_app", "--queues", QUEUE, env=env)
+    worker = cluster.spawn(
+        sys.executable, "-m", "reeve_tasks", "worker", "tests.apps.event_app", "--queues", QUEUE, env=env
+    )
     eventually(lambda: signed_up.name in cluster.cli("events", "list"), "the worker subscribes")
     with Reeve(cluster.url, encryption=Encryption(keys=KEYS)) as client:
         yield client

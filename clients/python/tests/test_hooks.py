@@ -16,9 +16,9 @@ import pytest
 import reeve_tasks
 from reeve_tasks import Reeve, ReeveError, Worker, handler, middleware, new_task_id
 
-from . import hooked_handlers
-from .cluster import Cluster, eventually
-from .memory_console import WAIT_SECONDS, MemoryConsole
+from .apps import hooked_handlers
+from .support.cluster import Cluster, eventually
+from .support.memory_console import WAIT_SECONDS, MemoryConsole
 from .test_worker import is_alive, working
 
 

@@ -13,7 +13,7 @@ from reeve_tasks._durations import to_ms
 from reeve_tasks._ids import parse_task_id
 from reeve_tasks._options import TASK_OPTIONS, to_camel_case
 
-from .cluster import ROOT
+from .support.cluster import ROOT
 
 
 @handler(queue="images", retries=3, debounce=Debounce("all", wait=2))

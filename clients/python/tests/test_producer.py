@@ -33,7 +33,7 @@ from reeve_tasks import (
     handler,
 )
 
-from .cluster import Cluster
+from .support.cluster import Cluster
 
 QUEUE = "producer"
 
@@ -56,7 +56,7 @@ ORDER = Order(Decimal("9.90"), datetime(2030, 1, 31, tzinfo=timezone.utc))
 
 @pytest.fixture(scope="module")
 def reeve(cluster: Cluster) -> Iterator[Reeve]:
-    worker = cluster.start_node_worker(Path(__file__).with_name("producer-handlers.mjs"), QUEUE)
+    worker = cluster.start_node_worker(Path(__file__).parent / "apps/producer-handlers.mjs", QUEUE)
     with Reeve(cluster.url) as client:
         yield client
     worker.terminate()

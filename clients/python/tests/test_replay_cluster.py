@@ -13,9 +13,9 @@ from typing import Any
 import reeve_tasks
 from reeve_tasks import Reeve
 
-from . import replay_app as app
-from .cluster import REEVE, WAIT_SECONDS, Cluster, eventually
-from .test_durable_cluster import TESTS, WAIT, read_steps, start_worker
+from .apps import replay_app as app
+from .support.cluster import REEVE, WAIT_SECONDS, Cluster, eventually
+from .test_durable_cluster import APPS, WAIT, read_steps, start_worker
 
 
 def test_replays_a_task_from_its_records(cluster: Cluster, tmp_path: Path) -> None:
@@ -28,7 +28,7 @@ def test_replays_a_task_from_its_records(cluster: Cluster, tmp_path: Path) -> No
         }
         argv = [*REEVE, "tasks", "replay", task_id, "replay_app.py", "--connect", cluster.connect, "--json", *flags]
         done = subprocess.run(
-            argv, cwd=TESTS, env=env, input=typed, capture_output=True, text=True, timeout=WAIT_SECONDS
+            argv, cwd=APPS, env=env, input=typed, capture_output=True, text=True, timeout=WAIT_SECONDS
         )
         assert done.stdout, done.stderr
         return {"code": done.returncode, "stderr": done.stderr, **json.loads(done.stdout)}

@@ -12,7 +12,7 @@ import pytest
 from reeve_tasks import Context, DurableContext, ReeveError, batch_handler, durable_handler, handler
 from reeve_tasks.testing import ScriptedSignal, run_handler, run_handler_async
 
-from .durable_scenarios import SCENARIOS, WRITES_LOG, Scenario, double, read_effects, writes
+from .apps.durable_scenarios import SCENARIOS, WRITES_LOG, Scenario, double, read_effects, writes
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda one: one.handler.name)

@@ -19,9 +19,9 @@ import pytest
 import reeve_tasks
 from reeve_tasks import Chunk, Published, Reeve
 
-from .cluster import WAIT_SECONDS, Cluster
-from .generated_values import Generator, Parcel, describe
-from .values_app import echo, resume, tour
+from .apps.values_app import echo, resume, tour
+from .support.cluster import WAIT_SECONDS, Cluster
+from .support.generated_values import Generator, Parcel, describe
 
 PYTHON, NODE = "values-python", "values-node"
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
@@ -33,8 +33,10 @@ def reeve(cluster: Cluster) -> Iterator[Reeve]:
     paths = os.pathsep.join([str(HERE.parent), str(Path(reeve_tasks.__file__).parents[1])])
     env = {"REEVE_CONSOLE": cluster.url, "PYTHONPATH": paths}
     workers = [
-        cluster.spawn(sys.executable, "-m", "reeve_tasks", "worker", "tests.values_app", "--queues", PYTHON, env=env),
-        cluster.start_node_worker(HERE / "values_handlers.mjs", NODE),
+        cluster.spawn(
+            sys.executable, "-m", "reeve_tasks", "worker", "tests.apps.values_app", "--queues", PYTHON, env=env
+        ),
+        cluster.start_node_worker(HERE / "apps/values_handlers.mjs", NODE),
     ]
     yield Reeve(cluster.url)
     for worker in workers:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from .cluster import ROOT, Cluster
+from .support.cluster import ROOT, Cluster
 
 TOOLS = Path.home() / ".cache/reeve-python-tools/bin"
 VERSION = json.loads((ROOT / "package.json").read_text())["version"]

@@ -24,11 +24,12 @@ import pytest
 import reeve_tasks
 from reeve_tasks import Context, ReeveError, RetryAfter, Worker, handler
 from reeve_tasks._encryption.keyring import Keyring
-from reeve_tasks._worker import attempt, attempts, command, event_loop, live_log, processes
+from reeve_tasks._running import event_loop
+from reeve_tasks._worker import attempt, attempts, command, live_log, processes
 
-from . import worker_handlers
-from .cluster import eventually
-from .memory_console import INLINE_BYTES_MAX, WAIT_SECONDS, Json, MemoryConsole, Refusal
+from .apps import worker_handlers
+from .support.cluster import eventually
+from .support.memory_console import INLINE_BYTES_MAX, WAIT_SECONDS, Json, MemoryConsole, Refusal
 
 
 @contextlib.contextmanager
@@ -506,7 +507,7 @@ def test_a_process_is_killed_or_crashes_alone(
 def command_running(console: MemoryConsole, *words: str) -> Generator[subprocess.Popen[bytes]]:
     env = {**os.environ, "REEVE_CONSOLE": console.url, "PYTHONPATH": str(Path(reeve_tasks.__file__).parents[1])}
     argv = [sys.executable, "-m", "reeve_tasks", "worker", "worker_handlers.py", *words]
-    with subprocess.Popen(argv, cwd=Path(__file__).parent, env=env) as process:
+    with subprocess.Popen(argv, cwd=Path(worker_handlers.__file__).parent, env=env) as process:
         try:
             yield process
         finally:

@@ -15,7 +15,7 @@ import pytest
 import reeve_tasks
 from reeve_tasks import Reeve, Task, TaskRequest, new_task_id
 
-from .cluster import REEVE, WAIT_SECONDS, Cluster, eventually
+from .support.cluster import REEVE, WAIT_SECONDS, Cluster, eventually
 
 Start = Callable[..., "subprocess.Popen[bytes]"]
 
@@ -36,7 +36,7 @@ def start(cluster: Cluster, queue: str) -> Iterator[Start]:
     started: list[subprocess.Popen[bytes]] = []
 
     def spawn(*words: str, console: str = cluster.url) -> subprocess.Popen[bytes]:
-        path = f"{Path(__file__).parent}:{Path(reeve_tasks.__file__).parents[1]}"
+        path = f"{Path(__file__).with_name('apps')}:{Path(reeve_tasks.__file__).parents[1]}"
         argv = [sys.executable, "-m", "reeve_tasks", "worker", "worker_handlers", "--queues", queue, *words]
         started.append(cluster.spawn(*argv, env={"REEVE_CONSOLE": console, "PYTHONPATH": path}))
         return started[-1]

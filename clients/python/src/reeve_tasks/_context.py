@@ -17,11 +17,11 @@ from ._encryption.cipher import limit_plaintext
 from ._errors import ReeveError, invalid_argument
 from ._events import EmitOptions, Emitted, Event, to_emitted
 from ._options import TaskOptions
+from ._running.link import StopReason
+from ._running.outcome import VALUE_BYTES_MAX, serialize
+from ._running.run import Run
 from ._task_context import TaskContext, to_datetime
 from ._values.codec import UNKNOWN_TYPE, decode
-from ._worker.link import StopReason
-from ._worker.outcome import VALUE_BYTES_MAX, serialize
-from ._worker.run import Run
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Literal
 
-from ._worker.run import Run
+from ._running.run import Run
 
 NOTE_LENGTH_MAX = 120
 

@@ -15,8 +15,8 @@ from .._definitions import decode_result
 from .._durations import Duration, to_seconds
 from .._errors import ReeveError
 from .._http.io import wait_for
-from .._worker.link import Json
-from .._worker.run import Run, attempt_over
+from .._running.link import Json
+from .._running.run import Run, attempt_over
 from .wire import ChildHandle, to_cancel, to_emit_name, to_error
 
 R = TypeVar("R")

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from .._json import dumps
-from .._worker.link import Json
+from .._running.link import Json
 from .log_tail import LogTail
 
 START_CALL = 0

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .._worker.link import Json
+from .._running.link import Json
 
 LOG_LENGTH_MAX = 16 * 1024
 

@@ -12,8 +12,8 @@ from .._events import Event, require_emit_key, to_emit_fields
 from .._json import dumps
 from .._options import without_none
 from .._producer.tracing import to_trace_headers
-from .._worker.link import Json
-from .._worker.outcome import VALUE_BYTES_MAX
+from .._running.link import Json
+from .._running.outcome import VALUE_BYTES_MAX
 
 
 class StepFailedError(ReeveError):

@@ -10,10 +10,10 @@ from typing import Any
 
 from .._definitions import Handler
 from .._hooks import Hook, call_through
-from .._worker.link import Json
-from .._worker.outcome import VALUE_BYTES_MAX, serialize
-from .._worker.run import Run
-from .._worker.task_log import current_log, log
+from .._running.link import Json
+from .._running.outcome import VALUE_BYTES_MAX, serialize
+from .._running.run import Run
+from .._running.task_log import current_log, log
 from .calls import Calls
 from .context import DurableContext, Restart
 from .ends import Suspended, describe_handler_error

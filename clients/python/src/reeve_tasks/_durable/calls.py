@@ -10,7 +10,7 @@ from typing import Any, Generic, TypeAlias, TypeVar
 from .._calls.wire import ChildHandle, to_cancel
 from .._errors import quote
 from .._json import InvalidValueError
-from .._worker.link import Json
+from .._running.link import Json
 from .session import UNKNOWN, Session
 from .tries import Work
 

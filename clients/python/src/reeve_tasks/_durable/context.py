@@ -19,11 +19,11 @@ from .._errors import ReeveError, quote, suggest
 from .._events import EmitOptions, Emitted, Event, to_emitted
 from .._json import InvalidValueError, to_json
 from .._options import TaskOptions, to_camel_case, to_time, without_none
+from .._running.link import Json
+from .._running.run import Run
 from .._task_context import TaskContext
 from .._values.codec import decode, encode
 from .._values.decoders import find_decoder
-from .._worker.link import Json
-from .._worker.run import Run
 from .calls import Call, Calls, DurableChild
 from .results import find_result_type
 from .tries import Step, UndoStep, Work, current_try

@@ -8,8 +8,8 @@ from typing import Any
 
 from .._failures import list_members
 from .._json import InvalidValueError
-from .._worker.link import Json
-from .._worker.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception, find_decisive
+from .._running.link import Json
+from .._running.outcome import MESSAGE_LENGTH_MAX, RefusedValueError, describe_exception, find_decisive
 
 CAUSES_MAX = 10_000
 SUBJECT_LENGTH_MAX = 150

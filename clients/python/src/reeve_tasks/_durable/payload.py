@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any, cast
 
 from .._json import InvalidValueError
+from .._running.link import Json
+from .._running.outcome import MESSAGE_LENGTH_MAX
 from .._values.codec import decode_repeatable
-from .._worker.link import Json
-from .._worker.outcome import MESSAGE_LENGTH_MAX
 from .session import Session
 
 

@@ -10,11 +10,11 @@ from collections.abc import Callable
 from typing import Any
 
 from .._json import InvalidValueError, dumps
+from .._running.outcome import VALUE_BYTES_MAX
 from .._signature import read_signature, resolve_annotation
 from .._values.codec import decode_recorded, encode
 from .._values.compare import ChangedValueError
 from .._values.decoders import find_decoder
-from .._worker.outcome import VALUE_BYTES_MAX
 
 
 def find_result_type(function: Callable[..., Any]) -> Any:

@@ -13,8 +13,8 @@ from .._calls.log_tail import LogTail
 from .._calls.wire import to_error
 from .._errors import quote
 from .._json import InvalidValueError
-from .._worker.link import Json
-from .._worker.run import Run
+from .._running.link import Json
+from .._running.run import Run
 from .ends import Suspended, to_misuse, to_unreadable
 from .tries import Try, Work, current_try
 

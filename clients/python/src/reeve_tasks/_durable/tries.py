@@ -16,14 +16,14 @@ from .._calls.log_tail import LOG_LENGTH_MAX
 from .._errors import ReeveError, quote
 from .._failures import RetryAfter
 from .._json import InvalidValueError
+from .._running.django_connections import close_django_connections, own_django_connections
+from .._running.link import Json
+from .._running.outcome import find_decisive, find_deferral
+from .._running.run import Run
+from .._running.task_log import current_log, log
+from .._running.threads import Threads, on_offload
 from .._signature import read_signature
 from .._values.codec import decode, decode_recorded
-from .._worker.django_connections import close_django_connections, own_django_connections
-from .._worker.link import Json
-from .._worker.outcome import find_decisive, find_deferral
-from .._worker.run import Run
-from .._worker.task_log import current_log, log
-from .._worker.threads import Threads, on_offload
 from .ends import describe_step_error, to_misuse, to_unreadable
 from .results import encode_result
 

@@ -11,12 +11,12 @@ from .._calls.exchange import QUIET_MESSAGES, Exchange
 from .._encryption.keyring import Keyring
 from .._errors import ReeveError
 from .._json import dumps
+from .._running.link import Control, Json, Outcome, StopReason
+from .._running.outcome import find_deferral, to_stopped
+from .._running.task_log import log
 from .encryption import Inbox, TaskCipher
-from .link import Control, Json, Outcome, StopReason
 from .live_log import LiveLog
-from .outcome import find_deferral, to_stopped
 from .part import Part, to_members
-from .task_log import log
 
 STOP_SECONDS = 1.5
 """A console waits two seconds for a stopped attempt. One that is reported in time keeps its log."""

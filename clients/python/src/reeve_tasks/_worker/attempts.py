@@ -8,9 +8,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from .._json import dumps
+from .._running.link import Json
 from .attempt import SUCCESS_LOG_LENGTH_MAX, Attempt
 from .consoles import RequestError
-from .link import Json
 from .live_log import KEPT_BYTES, URGENT_BYTES
 from .part import SMALL_BYTES, Part
 

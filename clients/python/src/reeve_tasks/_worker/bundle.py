@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import functools
 
+from .._running.link import Control, Executor, Json, Outcome, StopReason
 from .attempt import Attempt
 from .bundle_call import unpack_outcomes
-from .link import Control, Executor, Json, Outcome, StopReason
 
 
 class Bundle:

@@ -12,10 +12,17 @@ from .._context import BatchContext
 from .._failures import DoNotRetry
 from .._hooks import Hook, call_through
 from .._json import InvalidValueError, dumps
+from .._running.link import Json, Outcome
+from .._running.outcome import (
+    VALUE_BYTES_MAX,
+    RefusedValueError,
+    describe_exception,
+    find_decisive,
+    serialize,
+    to_failure,
+)
+from .._running.run import Run
 from .._values.codec import decode
-from .link import Json, Outcome
-from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, find_decisive, serialize, to_failure
-from .run import Run
 
 Settle = Callable[[Awaitable[Any]], Awaitable[Any]]
 

@@ -14,11 +14,11 @@ import traceback
 from collections.abc import Callable
 from typing import Any, cast
 
+from .._running.link import Link
+from .._running.run import Run
 from . import discovery
-from .link import Link
 from .local_executor import LocalExecutor, allow_deep_values
 from .pipe import Pipe, Remote
-from .run import Run
 from .worker_log import configure_logging
 
 _SIGNALS = (signal.SIGTERM, signal.SIGINT)

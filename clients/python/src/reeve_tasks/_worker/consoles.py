@@ -14,7 +14,7 @@ from .._http.failure import Failure
 from .._http.io import BlockingIo, run_blocking
 from .._http.target import Target
 from .._http.transport import Request, Transport
-from .link import Json
+from .._running.link import Json
 
 _CLUSTER_CODES = ("queue_full", "coordinator_full", "blob_store_unavailable")
 """No other console has room or a blob store either."""

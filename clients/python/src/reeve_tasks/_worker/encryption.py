@@ -13,8 +13,8 @@ from .._encryption.keyring import LOOKUP_SECONDS, Keyring, late_key
 from .._encryption.records import FindCipher, decrypt_record, list_key_ids
 from .._errors import ReeveError
 from .._json import dumps
-from .link import Json
-from .threads import Threads
+from .._running.link import Json
+from .._running.threads import Threads
 
 LOG_LENGTH_MAX = 64 * 1024
 """Of the tokens of one piece of output. Short lines grow many times over."""

@@ -17,14 +17,14 @@ from .._durable.attempt import run_durable
 from .._hooks import ErrorHook, FailedAttempt, Hook, call_through
 from .._http.io import run_blocking
 from .._json import InvalidValueError
+from .._running.django_connections import own_django_connections
+from .._running.link import Json, Outcome
+from .._running.outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
+from .._running.run import Run
+from .._running.task_log import capture_logging, current_log, log
+from .._running.tracing import start_span
 from .._values.codec import decode
 from .bundle_call import BundleCall, Settle
-from .django_connections import own_django_connections
-from .link import Json, Outcome
-from .outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
-from .run import Run
-from .task_log import capture_logging, current_log, log
-from .tracing import start_span
 from .worker_log import enter_task
 
 

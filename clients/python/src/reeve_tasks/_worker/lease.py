@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .link import Json
+from .._running.link import Json
 
 
 class Lease:

@@ -11,13 +11,13 @@ from typing import Any
 
 from .._definitions import Handler
 from .._hooks import Hook
-from .django_connections import close_django_connections, own_django_connections
-from .event_loop import HandlerLoop
+from .._running.django_connections import close_django_connections, own_django_connections
+from .._running.event_loop import HandlerLoop
+from .._running.link import Json, Link, Outcome
+from .._running.outcome import NESTING_MAX, describe_exception, to_stopped
+from .._running.run import Run
+from .._running.threads import Threads, on_offload
 from .execute import execute_async, execute_sync
-from .link import Json, Link, Outcome
-from .outcome import NESTING_MAX, describe_exception, to_stopped
-from .run import Run
-from .threads import Threads, on_offload
 
 
 class LocalExecutor:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Literal, TypeAlias
 
 from .._json import dumps
+from .._running.link import Json
+from .._running.outcome import to_failure
 from .consoles import RequestError
-from .link import Json
-from .outcome import to_failure
 
 Kind: TypeAlias = Literal["result", "error", "checkpoint", "chunk", "published state", "call", "payload"]
 

@@ -13,17 +13,17 @@ from concurrent.futures import Future
 from .._encryption.keyring import Keyring
 from .._errors import ReeveError
 from .._json import dumps
+from .._running.link import Executor, Json
+from .._running.outcome import to_stopped
+from .._running.task_log import log
+from .._running.threads import Threads
 from .attempt import STOP_SECONDS, Attempt
 from .attempts import Attempts, Poll
 from .bundle import Bundle
 from .consoles import Consoles, RequestError
 from .lease import Lease
-from .link import Executor, Json
-from .outcome import to_stopped
 from .part import Part, to_members
 from .shutdown import Shutdown
-from .task_log import log
-from .threads import Threads
 from .transfers import Transfers, has_downloads
 
 PROTOCOL = 2

@@ -20,11 +20,11 @@ from typing import Any
 
 from .._definitions import Handler
 from .._errors import ReeveError
+from .._running.link import Json, Link, Outcome, StopReason
+from .._running.outcome import to_failure, to_stopped
+from .._running.task_log import log
 from .discovery import Sources
-from .link import Json, Link, Outcome, StopReason
-from .outcome import to_failure, to_stopped
 from .pipe import Pipe
-from .task_log import log
 from .watchdog import Watchdog
 
 KILL_SECONDS = 1.0

@@ -22,13 +22,13 @@ from .._definitions import Handler
 from .._errors import ReeveError
 from .._hooks import Hook, Middleware
 from .._json import dumps
+from .._running.link import Json, Outcome
+from .._running.outcome import to_stopped
+from .._running.run import Run
 from .command import EXIT_SECONDS, exit_process
 from .discovery import Catalog, invalid_options
 from .execute import execute_async, execute_sync
-from .link import Json, Outcome
 from .local_executor import allow_deep_values
-from .outcome import to_stopped
-from .run import Run
 
 
 class _Channel:

@@ -7,13 +7,13 @@ import time
 from collections.abc import Callable
 
 from .._json import dumps
+from .._running.link import Json
+from .._running.outcome import VALUE_BYTES_MAX, to_failure
+from .._running.task_log import log
 from .attempt import Attempt
 from .consoles import Consoles, RequestError
 from .lease import Lease
-from .link import Json
-from .outcome import VALUE_BYTES_MAX, to_failure
 from .part import Kind, Part, to_members
-from .task_log import log
 
 SILENCE_SECONDS = 60.0
 TRANSFERS_MAX = 4

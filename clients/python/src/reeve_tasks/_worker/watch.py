@@ -16,8 +16,8 @@ import time
 import traceback
 from collections.abc import Callable, Sequence
 
+from .._running.task_log import log
 from .shutdown import handle_signals
-from .task_log import log
 
 CHANNEL = "REEVE_WATCH_CHANNEL"
 """The variable with the descriptor through which a worker reports that it has loaded, and sees its watcher end."""

@@ -22,14 +22,14 @@ from .._errors import quote
 from .._hooks import ErrorHook, Middleware
 from .._http.target import parse_target
 from .._options import without_none
+from .._running.link import Executor, Json
+from .._running.task_log import log
 from . import discovery
 from .consoles import Consoles
 from .discovery import Catalog, HandlerSource, invalid_options
-from .link import Executor, Json
 from .local_executor import LocalExecutor, allow_deep_values
 from .poller import Poller
 from .shutdown import Shutdown, handle_signals
-from .task_log import log
 from .worker_log import configure_logging
 
 CONCURRENCY, CONCURRENCY_MAX = 10, 1000

@@ -16,7 +16,7 @@ import warnings
 from collections.abc import Callable
 from typing import TextIO
 
-from .task_log import current_log, log, task_log_handler
+from .._running.task_log import current_log, log, task_log_handler
 
 _HIDDEN = "[hidden, because this process runs encrypted tasks]"
 

@@ -9,10 +9,10 @@ import json
 from typing import Any
 
 from .._definitions import Handler
+from .._running.link import Json, Outcome, StopReason
+from .._running.run import Run
 from .._values.codec import decode
 from .._worker.execute import execute_async, execute_sync
-from .._worker.link import Json, Outcome, StopReason
-from .._worker.run import Run
 from ._types import HandlerRun
 
 _RETURNED: Json = {"do": "returned"}

@@ -12,8 +12,8 @@ from typing import Any, NoReturn
 
 from .._calls.wire import to_emit_name
 from .._errors import quote
+from .._running.link import Json
 from .._values.codec import UNKNOWN_TYPE, decode, encode
-from .._worker.link import Json
 from ._attempt import VirtualAttempt
 from ._types import RecordedStep, RecordedSteps, Records, ScriptedSignal
 from ._world import CallError, World, find_delay

@@ -14,10 +14,10 @@ from .._eager import eager
 from .._errors import invalid_argument, quote, suggest
 from .._ids import new_task_id
 from .._json import InvalidValueError
+from .._running.link import Json
+from .._running.outcome import to_failure
 from .._values.codec import UNKNOWN_TYPE, decode, encode
 from .._values.compare import ChangedValueError
-from .._worker.link import Json
-from .._worker.outcome import to_failure
 from ._attempt import VirtualAttempt
 from ._journal import EndOfAttempt, Journal
 from ._types import HandlerRun, RunOptions

@@ -13,8 +13,8 @@ from .._definitions import Handler, to_handler_name
 from .._durations import to_ms
 from .._errors import quote
 from .._ids import new_task_id
+from .._running.link import Json
 from .._values.codec import UNKNOWN_TYPE, decode, encode
-from .._worker.link import Json
 from ._types import EmittedEvent, HandlerRun, RecordedSteps, RunOptions, SubmittedChild
 
 BACKOFF_MS, BACKOFF_MS_MAX = 1_000, 60_000

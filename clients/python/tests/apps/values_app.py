@@ -6,7 +6,7 @@ from typing import Any
 
 from reeve_tasks import Context, DurableContext, durable_handler, handler
 
-from .generated_values import Parcel
+from ..support.generated_values import Parcel
 
 
 @handler

@@ -20,7 +20,7 @@ from reeve_tasks import Reeve, ReeveError
 
 T = TypeVar("T")
 
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[4]
 REEVE = ("node", str(ROOT / "bin/reeve.js"))
 RIGHTS = "read,payloads,submit,commands,operate,work,admin"
 WAIT_SECONDS = 60

@@ -66,6 +66,15 @@ let stage: ReadsStage;
     await eventuallyPasses(async () => expect(await page.locator('main').innerText()).not.toMatch(/\dT\d\d:/));
   });
 
+  test('drops the notice of a search when it navigates', async () => {
+    const page = await stage.open('/queues');
+    await page.getByRole('searchbox').fill('nothing-has-this-name');
+    await page.keyboard.press('Enter');
+    await page.getByText(/^No results/).waitFor();
+    await page.getByRole('link', { name: 'Handlers', exact: true }).click();
+    await expectCount(page.getByText(/^No results/), 0);
+  });
+
   test('shows the sign-in form for a malformed link', async () => {
     const page = await stage.open('/tasks');
     await page.context().clearCookies();

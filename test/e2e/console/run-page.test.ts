@@ -150,7 +150,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await dialog.getByRole('button', { name: 'reject' }).click();
     await dialog.getByLabel('Payload').fill('{by: 1}');
     await dialog.getByRole('button', { name: 'Send signal' }).click();
-    await dialog.getByRole('alert').getByText('not valid JSON').waitFor();
+    await dialog.getByRole('alert').getByText('is not JSON').waitFor();
     await dialog.getByLabel('Payload').fill('{"by": 1}');
     await dialog.getByRole('button', { name: 'Send signal' }).click();
     expect(await task.result()).toMatchObject({ name: 'reject', payload: { by: 1 } });

@@ -1,6 +1,6 @@
 import type { TaskPage } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
-import { navigate, tasksHref, toQuery } from '../../data/address.ts';
+import { useEffect, useState } from 'preact/hooks';
+import { address, navigate, tasksHref, toQuery } from '../../data/address.ts';
 import { request } from '../../data/api.ts';
 import { parseSearch } from '../../data/search-syntax.ts';
 import { shortId } from '../text/task-name.ts';
@@ -12,6 +12,7 @@ export const TASK_ID_PATTERN = /[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}
 /** Searches tasks. See `search-syntax.ts`. */
 export function Search() {
   const [notice, setNotice] = useState('');
+  useEffect(() => address.follow(() => setNotice('')), []);
   const find = async (event: SubmitEvent) => {
     event.preventDefault();
     const input = (event.currentTarget as HTMLFormElement).elements.namedItem('find') as HTMLInputElement;

@@ -46,9 +46,7 @@ export function Subscriptions() {
             Emit…
           </GuardedButton>
           {subscription.workers === 0 && (
-            <GuardedButton onClick={() => setOpen({ Dialog: RemoveDialog, subscription })}>
-              Remove…
-            </GuardedButton>
+            <GuardedButton onClick={() => setOpen({ Dialog: RemoveDialog, subscription })}>Remove…</GuardedButton>
           )}
         </>
       ),

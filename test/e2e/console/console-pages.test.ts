@@ -84,7 +84,7 @@ described('console pages', () => {
     const page = await open('/');
     for (const path of PAGES) {
       await page.goto(new URL(path, it.link).href);
-      await page.waitForSelector('main :is(h1, .page-header) ~ :is(table, .empty, ul, dl, section, details)');
+      await page.waitForSelector('main :is(h1, .page-header) ~ :is(table, .rows-frame, .empty, ul, dl, section, details)');
       await expectFlawlessInAllViews(page);
     }
   }, 240_000);

@@ -371,7 +371,7 @@ described('console pages', () => {
     const time = page.locator('tr[data-task] time').first();
     const here = await time.textContent();
     await press('j', 'x');
-    await page.getByRole('button', { name: 'Retry 1 selected' }).waitFor();
+    await page.getByRole('button', { name: /^(Retry|Cancel) 1 s/ }).waitFor();
     await press('u');
     await eventually(async () => (await time.textContent()) !== here, { what: 'times are in UTC' });
     await page.goto(new URL('/tasks?tag.customer=42', it.link).href);

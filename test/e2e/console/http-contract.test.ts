@@ -9,6 +9,7 @@ import type { FleetReport } from '@reeve/console/fleet-answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { Statistics } from '@reeve/console/statistics-answers';
 import type { TurnAnswer } from '@reeve/console/turns';
+import { handler } from '@reeve/library';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
@@ -30,6 +31,7 @@ interface CallOptions {
 
 const LINES = { 'content-type': 'application/x-ndjson' };
 const handlers = {
+  pong: handler({ on: 'pinged', run: () => {} }),
   echo: (payload: unknown) => payload,
   fail: () => {
     throw new Error('outer', { cause: new AggregateError([new TypeError('inner')], 'all failed') });
@@ -131,7 +133,9 @@ describe('Idempotency-Key', () => {
     await eventually(async () => (await failures()).some(({ finishedAt }) => finishedAt !== before?.finishedAt), {
       what: 'it has failed again',
     });
-    expect(await retry()).not.toContain('"done":1');
+    const failed = await call(`GET /tasks/${taskId}`);
+    expect(await retry()).toContain('"done":1');
+    expect(await call(`GET /tasks/${taskId}`)).toEqual(failed);
   });
 
   test('does not go beyond the limit of a repeated bulk change', async () => {
@@ -139,7 +143,7 @@ describe('Idempotency-Key', () => {
     for (let count = 0; count < 3; count += 1) await call('POST /tasks', task);
     const move = { do: 'move', to: 'elsewhere', filter: { queue: 'limited' }, limit: 2 };
     expect(await call('POST /tasks/change', move, { key: 'limited' })).toMatchObject({ done: 2 });
-    expect(await call('POST /tasks/change', move, { key: 'limited', via: second })).toMatchObject({ tasks: 0 });
+    expect(await call('POST /tasks/change', move, { key: 'limited', via: second })).toMatchObject({ done: 2 });
     expect(await call('POST /tasks/change', move, { key: 'another' })).toMatchObject({ done: 1 });
   });
 
@@ -147,11 +151,9 @@ describe('Idempotency-Key', () => {
     const task = { handler: 'fail', tags: { case: 'limited' } };
     for (let count = 0; count < 3; count += 1) await finish((await call('POST /tasks', task)).taskId);
     const retry = { do: 'retry', filter: { 'tag.case': 'limited' }, limit: 1 };
-    expect(await call('POST /tasks/change', retry, { key: 'trial' })).toMatchObject({
-      done: 1,
-      taskId: expect.any(String),
-    });
-    expect(await call('POST /tasks/change', retry, { key: 'trial', via: second })).toMatchObject({ tasks: 0 });
+    const tried = await call('POST /tasks/change', retry, { key: 'trial' });
+    expect(tried).toMatchObject({ done: 1, taskId: expect.any(String) });
+    expect(await call('POST /tasks/change', retry, { key: 'trial', via: second })).toEqual(tried);
     const inSeconds = { do: 'retry', filter: { since: 1_700_000_000 } };
     expect((await send('POST /tasks/change', inSeconds)).status).toBe(400);
   });
@@ -465,6 +467,11 @@ test('every operation has a successful response that matches the OpenAPI documen
   await call(`POST ${path}/start`, {});
   await call(`POST /tasks/${delayed}/cancel`, {});
   expect((await send(`GET /tasks/${delayed}/stream`)).body).toContain('"type":"finished"');
+  await call(`DELETE /tasks/${delayed}`);
+  expect((await send(`DELETE /tasks/${withPayload.taskId}`)).status).toBe(409);
+  await call('POST /emits', { event: 'pinged' });
+  await call('GET /subscriptions');
+  await call('DELETE /subscriptions/pinged/absent');
   await call(`POST /workflows/${workflow.taskId}/retry`, {});
   await call('POST /tasks/change', { do: 'delete', filter: {}, dryRun: true });
   await call('POST /schedules/yearly/resume', {});

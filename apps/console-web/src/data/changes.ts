@@ -331,7 +331,7 @@ export function backfillSchedule(
 ): Change<Backfill> {
   return define({
     request: write('POST', ['schedules', name, 'backfill'], body),
-    command: toCommand(['schedules backfill', name], body),
+    command: toCommand(['schedules backfill', name], { from: body.from, to: body.until, parallel: body.parallel }),
   });
 }
 

@@ -57,8 +57,9 @@ export function useAction() {
 }
 
 function toUndoOffer({ undo }: Change): Notice['offer'] {
-  // An undo knows nothing of the state that it replaces, so it cannot be undone.
-  return undo && { verb: 'Undo', change: () => ({ ...undo(), undo: undefined }) };
+  // Without a confirmation of its own, an undo removes the notice.
+  const silence = ({ done: _, ...change }: Change) => change;
+  return undo && { verb: 'Undo', change: () => silence(undo()) };
 }
 
 /** A change that may have been applied. Repeating it sends the same idempotency key. */

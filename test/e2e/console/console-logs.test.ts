@@ -81,6 +81,21 @@ describe('task logs', () => {
     expect(await ask('second')).toBe(404);
   });
 
+  test.each([0, 1])('of a command that exits with %i keep their order once its worker is gone', async (code) => {
+    const worker = new Member('worker', `gone${code}`, ['--queues', 'gone', '--commands', '--connect', servers]);
+    atTestEnd(() => worker.stop());
+    worker.start();
+    const { taskId, goOn } = await submit('echo first >&2', `echo second; exit ${code}`, { queue: 'gone', retries: 0 });
+    await eventually(async () => (await logOf(taskId)).text === 'first\n', {
+      what: 'it has begun',
+      deadlineMs: 60_000,
+    });
+    goOn();
+    await eventually(async () => (await logOf(taskId)).place.endsWith('over'), { what: 'it has finished' });
+    await worker.stop();
+    expect((await logOf(taskId)).text).toBe('first\nsecond\n');
+  });
+
   const tested = browserPath === undefined ? test.skip : test;
 
   tested('is on the page of the task: its end first, what comes, and what stood before', async () => {

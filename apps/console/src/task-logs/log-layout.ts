@@ -63,7 +63,7 @@ function readTail(report: TaskReport, attempt: number, end: number | undefined):
   return { bytes, from: end - bytes.length };
 }
 
-/** A command's output is stored in its result or its error. */
+/** A command without a stored log has its output in its result or its error. */
 function findOutput(left: unknown): string | undefined {
   if (typeof left !== 'object' || left === null || !('stdout' in left || 'stderr' in left)) return undefined;
   const { stdout, stderr, stdoutTruncated, stderrTruncated } = left as Readonly<Record<string, unknown>>;

@@ -199,11 +199,11 @@ function checkedStatus(status: TaskStatus): Encoded {
   const data = encodeStatus(status);
   const isPlainSuccess = status.outcome === 'succeeded' && status.retainMs === undefined;
   if (data.length <= RECORD_BYTES_MAX) return { data, isPlainSuccess };
-  // Drop the history and log first, to make room for the result.
-  if ((status.history ?? status.log ?? status.logSegments) !== undefined) {
-    const { history: _history, log: _log, logSegments: _segments, ...others } = status;
-    return checkedStatus(others);
-  }
+  // Drop the log and then the history, to make room for the result.
+  const { log, logSegments, ...withoutLog } = status;
+  if ((log ?? logSegments) !== undefined) return checkedStatus(withoutLog);
+  const { history, ...withoutHistory } = status;
+  if (history !== undefined) return checkedStatus(withoutHistory);
   const { result: _result, ...rest } = status;
   const message = `the result takes ${data.length} bytes, at most ${RECORD_BYTES_MAX}. ${BLOB_STORE_ADVICE}`;
   const failure = encodeStatus({ ...rest, outcome: 'failed', error: { code: 'result_invalid', message } });

@@ -189,7 +189,10 @@ export function toAttempt(
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
   const isHealthy = result.kind === 'succeeded' || result.retry === 'resume';
-  const recorded = output?.finish(isHealthy ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
+  // A command's result or error has both streams, so its log is needed only for their order.
+  const isCommand = attemptSpec?.work.kind === 'command';
+  const logged = isCommand && !output?.isInterleaved ? undefined : output;
+  const recorded = logged?.finish(isHealthy && !isCommand ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = origin;
   const deferrals = attemptSpec?.deferrals;
   return {

@@ -166,11 +166,10 @@ export class AttemptRequests {
     this.#options.progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#options.clock.now() });
   }
 
-  /** Keeps the tail of a handler's output for the task's record. Returns the pieces that the log does not have yet. */
-  onOutput({ taskId, work }: AttemptSpec, pieces: readonly OutputPiece[]): readonly OutputPiece[] {
+  /** Keeps the tail of the output for the task's record. Returns the pieces that the log does not have yet. */
+  onOutput({ taskId }: AttemptSpec, pieces: readonly OutputPiece[]): readonly OutputPiece[] {
     const active = this.#assignments.get(taskId);
-    // A command's output is part of its result.
-    if (active?.phase !== 'open' || work.kind === 'command') return pieces;
+    if (active?.phase !== 'open') return pieces;
     active.output ??= new OutputRecorder(active.resumed?.output);
     return active.output.record(pieces);
   }

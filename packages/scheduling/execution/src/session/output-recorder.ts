@@ -6,7 +6,7 @@ import { OutputTail } from '../attempt/output-tail.ts';
 /** Bounds the retry record. A workflow repeats any further lines when it resumes. */
 const HASHES_MAX = 2_000;
 
-/** Collects a handler's output for the task's record, without the lines that were logged before a suspension. */
+/** Collects an attempt's output for the task's record, without the lines that were logged before a suspension. */
 export class OutputRecorder {
   readonly #tail = new OutputTail(LOG_BYTES_MAX);
   readonly #earlierPosition: ReplayPosition | undefined;
@@ -14,6 +14,8 @@ export class OutputRecorder {
   readonly #hashes: string[];
   #position: ReplayPosition | undefined;
   #bytes = 0;
+  #hasStderr = false;
+  #isInterleaved = false;
 
   constructor(earlier: Resumed['output']) {
     const { position, hashes = [] } = earlier?.logged ?? {};
@@ -24,10 +26,17 @@ export class OutputRecorder {
     if (earlier !== undefined) this.#tail.push(Buffer.from(earlier.tail));
   }
 
+  /** Whether standard output has followed standard error, so that the two streams alone do not give the order. */
+  get isInterleaved(): boolean {
+    return this.#isInterleaved;
+  }
+
   /** Returns the pieces that are new. */
   record(pieces: readonly OutputPiece[]): readonly OutputPiece[] {
     const added = pieces.filter((piece) => !this.#isLogged(piece));
-    for (const { text, replay } of added) {
+    for (const { text, replay, stream } of added) {
+      this.#hasStderr ||= stream === 'stderr';
+      this.#isInterleaved ||= this.#hasStderr && stream === 'stdout';
       const bytes = Buffer.from(text);
       this.#tail.push(bytes);
       this.#bytes += bytes.length;

@@ -80,7 +80,10 @@ export interface TaskStatus {
   /** When the last attempt started or, if it was a resumption, the attempt that it continued. */
   readonly startedAt?: number;
   readonly finishedAt: number;
-  /** The tail of the last attempt's handler output: at most `LOG_BYTES_MAX`, and less on success. */
+  /**
+   * The tail of the last attempt's output: at most `LOG_BYTES_MAX`, and less for a handler that succeeded. A command has
+   * it only if it wrote to standard output after standard error.
+   */
   readonly log?: string;
   /** Where the output of a task that was suspended is kept, oldest first. */
   readonly logSegments?: readonly LogSegment[];

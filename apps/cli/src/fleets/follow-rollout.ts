@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { awaitsCheck, type FleetProgress, latestRevision, rolloutProgress } from '@reeve/fleets';
+import { awaitsCheck, type FleetProgress, findRevision, latestRevision, rolloutProgress } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -65,8 +65,13 @@ function rolloutOutcome(
   const latest = latestRevision(record);
   const applied = revisions.get(name) ?? latest.revision;
   revisions.set(name, applied);
-  if (latest.revision !== applied)
-    return { text: latest.comment ?? `superseded by revision ${latest.revision}`, succeeded: false };
+  if (latest.revision !== applied) {
+    const log = findRevision(record, applied)?.failure?.split('\n').slice(1) ?? [];
+    return {
+      text: [latest.comment ?? `superseded by revision ${latest.revision}`, ...log].join('\n'),
+      succeeded: false,
+    };
+  }
   if (state.good === applied) {
     const watched = state.watch && latest.spec.roll.watchMs !== 0 ? describeWatch(latest.spec.roll) : undefined;
     const parts = [`revision ${applied} is healthy`, watched, describeUnjudged(fleet, hosts)];

@@ -63,7 +63,7 @@ export function FleetPage({ name }: { readonly name: string }) {
       <PageHeader title={name} parents={PARENTS} status={<FleetStatus fleet={fleet} />}>
         <GuardedButton onClick={() => setDialog('scale')}>Scale…</GuardedButton>
       </PageHeader>
-      {problem && <p class="error-text message">{problem}</p>}
+      {problem && <p class="error-text message">{problem.split('\n')[0]}</p>}
       {failing && (
         <p class="notice danger">
           {numberText(failing.failed)} of {numberText(failing.failed + failing.succeeded)} recent tasks failed on this
@@ -95,6 +95,7 @@ export function FleetPage({ name }: { readonly name: string }) {
           keyOf={(one) => String(one.revision)}
         />
       </Section>
+      <FailureLogs fleet={fleet} />
       {fleet.workers.length > 0 && <Logs fleet={fleet} />}
       {dialog === 'scale' && <ScaleDialog fleet={fleet} onClose={closeDialog} />}
       {typeof dialog === 'object' && <RollbackDialog fleet={fleet} to={dialog} onClose={closeDialog} />}
@@ -138,12 +139,31 @@ function Workers({ fleet }: { readonly fleet: FleetReport }) {
   );
 }
 
+function findFailure({ failed }: FleetReport, { revision, failure }: Revision): string | undefined {
+  return revision === failed?.revision ? failed.reason : failure;
+}
+
+/** The last log lines of each failed revision, newest first. Its workers may be gone. */
+function FailureLogs({ fleet }: { readonly fleet: FleetReport }) {
+  const sections = fleet.revisions.toReversed().flatMap((one) => {
+    const [cause = '', ...log] = findFailure(fleet, one)?.split('\n') ?? [];
+    if (log.length === 0) return [];
+    return (
+      <Section key={one.revision} title={`Revision ${one.revision} failed`} note={cause}>
+        <LogTail text={log.join('\n')} />
+      </Section>
+    );
+  });
+  return <>{sections}</>;
+}
+
 function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => void): readonly Column<Revision>[] {
   // Without the "payloads" right, specs that look equal may differ in their environment.
   const isCurrentSpec = (spec: Revision['spec']) =>
     !spec.omitted && JSON.stringify(spec) === JSON.stringify(fleet.spec);
-  const renderStatus = ({ revision, spec }: Revision) => {
-    if (revision === fleet.failed?.revision) return <StatusBadge is="failed" />;
+  const renderStatus = (one: Revision) => {
+    const { revision, spec } = one;
+    if (findFailure(fleet, one) !== undefined) return <StatusBadge is="failed" />;
     if (revision === fleet.revision) return <StatusBadge is="running" word="current" />;
     if (isCurrentSpec(spec)) return 'same as current';
     return revision === fleet.good ? <StatusBadge is="succeeded" word="last healthy" /> : '–';
@@ -152,13 +172,17 @@ function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => 
     {
       head: 'Revision',
       is: 'name',
-      cell: ({ revision, comment }) => (
+      cell: (one) => (
         <>
-          Revision {revision}
-          {revision === fleet.failed?.revision && (
-            <span class="subtext wrapped">{fleet.failed.reason.split('\n')[0]}</span>
+          Revision {one.revision}
+          {[findFailure(fleet, one), one.comment].map(
+            (text) =>
+              text && (
+                <span key={text} class="subtext wrapped">
+                  {text.split('\n')[0]}
+                </span>
+              ),
           )}
-          {comment && <span class="subtext wrapped">{comment.split('\n')[0]}</span>}
         </>
       ),
     },

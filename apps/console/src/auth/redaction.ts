@@ -59,6 +59,17 @@ export function redactFleetSpec(caller: Caller, spec: FleetSpec): object {
   return { ...rest, omitted: ['env'] };
 }
 
+/** The fields of fleets and hosts whose lines after the first are a worker's log. */
+const FLEET_LOG_FIELDS: ReadonlySet<string> = new Set(['problem', 'reason', 'failure', 'comment']);
+
+/** Redacts the log lines in a report about fleets, as the route for logs would. */
+export function redactFleetLogs(caller: Caller, report: object): object {
+  if (hasRight(caller, 'payloads')) return report;
+  return JSON.parse(JSON.stringify(report), (name, value) =>
+    FLEET_LOG_FIELDS.has(name) && typeof value === 'string' ? value.split('\n')[0] : value,
+  );
+}
+
 /** Also removes the webhook URL, because knowing it is enough to post to it. */
 function withoutInput({ work, notify: _, ...rest }: Pick<TaskSpec, 'work' | 'notify'>): object {
   const shown =

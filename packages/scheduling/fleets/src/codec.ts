@@ -86,6 +86,7 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
           comment: z.string().exactOptional(),
           isRollback: flag,
           skipsCheck: flag,
+          failure: z.string().exactOptional(),
           spec,
         }),
       )

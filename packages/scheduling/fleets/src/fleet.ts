@@ -85,6 +85,8 @@ export interface FleetRevision {
   readonly isRollback?: true;
   /** The operator has overridden `checkRelease`. */
   readonly skipsCheck?: true;
+  /** Why it failed, with a worker's last log lines. Recorded when the next revision replaces it. */
+  readonly failure?: string;
   readonly spec: FleetSpec;
 }
 

@@ -1,5 +1,5 @@
 import { formatResources } from '@reeve/tasks';
-import { type FleetRevision, type FleetState, latestRevision } from './fleet.ts';
+import { type FleetRevision, type FleetState, isSwitchedOff, latestRevision } from './fleet.ts';
 import type { FleetView, Hosts, PlannedMember } from './fleet-view.ts';
 import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.ts';
 import { fits, fitsWithout, type HostCapacity, placeWorkers } from './placement.ts';
@@ -290,6 +290,7 @@ class PlanStep {
     const [failing] = this.#failing;
     if (reason !== undefined) return `revision ${this.#latest.revision} failed: ${reason}`;
     if (failing !== undefined) return `${failing.name} on ${failing.host}: ${failing.running?.reason ?? 'not healthy'}`;
+    if (isSwitchedOff(this.#latest.spec)) return undefined;
     if (this.#hosts.agents.size === 0)
       return 'no agent is running; start one with "reeve agent", or in the file of "reeve serve"';
     const { memoryMb, resources } = this.#latest.spec;

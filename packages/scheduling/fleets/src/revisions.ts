@@ -13,7 +13,11 @@ export function withRevision(
   next: Omit<FleetRevision, 'revision'>,
   state: FleetState = {},
 ): FleetRecord {
-  const revisions = before?.revisions ?? [];
+  const { failed } = state;
+  // The state forgets a failure once there is a newer revision.
+  const revisions = (before?.revisions ?? []).map((old) =>
+    old.revision === failed?.revision ? { ...old, failure: failed.reason } : old,
+  );
   const revision: FleetRevision = { revision: before === undefined ? 1 : latestRevision(before).revision + 1, ...next };
   const needed = listNeededRevisions(state);
   const kept = revisions.filter(
@@ -43,7 +47,7 @@ export function withAutomaticRollback(
   { state, at }: { readonly state: FleetState; readonly at: number },
 ): FleetRecord {
   const { author, commentStart } = AUTOMATIC;
-  const reason = state.failed?.reason ?? 'not healthy';
+  const [reason] = (state.failed?.reason ?? 'not healthy').split('\n');
   const comment = `${commentStart}${good.revision}, as revision ${latestRevision(record).revision} failed: ${reason}`;
   return withRevision(
     record,

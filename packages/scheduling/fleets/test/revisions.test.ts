@@ -35,3 +35,13 @@ test.each<[string, FleetState, number | undefined]>([
 ])('findRollbackTarget() of the revisions "%s" with the state %j is %s', (history, state, revision) => {
   expect(findRollbackTarget(recordOf(history), state)?.revision).toBe(revision);
 });
+
+test('withRevision() records the failure of the revision that it replaces', () => {
+  const before = recordOf('a b');
+  const failed = { revision: 2, reason: 'exited\nlog' };
+  const { revisions } = withAutomaticRollback(before, before.revisions[0] as FleetRevision, {
+    state: { failed },
+    at: 0,
+  });
+  expect(revisions.map(({ failure }) => failure)).toEqual([undefined, failed.reason, undefined]);
+});

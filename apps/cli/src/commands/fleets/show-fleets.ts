@@ -42,8 +42,9 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
     { ...toFleetReport(fleet, hosts), revisions: record.revisions, workers: listFleetWorkers(name, hosts) },
     () => {
       const workers = renderTable(WORKER_COLUMNS, listFleetWorkers(name, hosts), output);
-      const revisions = record.revisions.toReversed().map(({ revision, at, author, comment = '' }) => {
-        const mark = revision === state.good ? 'good' : '';
+      const revisions = record.revisions.toReversed().map(({ revision, at, author, comment = '', failure }) => {
+        const hasFailed = failure !== undefined || revision === state.failed?.revision;
+        const mark = hasFailed ? 'failed' : revision === state.good ? 'good' : '';
         return {
           revision: String(revision),
           mark,

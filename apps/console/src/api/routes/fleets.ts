@@ -16,7 +16,7 @@ import { getSession } from '@reeve/sdk/following';
 import { FleetStore, fetchFromHost, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import * as z from 'zod';
 import { type Caller, formatAuthor } from '../../auth/caller.ts';
-import { redactFleetSpec } from '../../auth/redaction.ts';
+import { redactFleetLogs, redactFleetSpec } from '../../auth/redaction.ts';
 import { countWorkerOutcomes, findFailing, type WorkerOutcomes } from '../../overview/fleet-failures.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
@@ -67,7 +67,8 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
       const { state, caller } = context;
       const outcomes = await readOutcomes(context);
       const { fleets, hosts } = (await state.caches.fleets.get()).value;
-      return { fleets: fleets.map((fleet) => summarizeFleet(caller, { fleet, hosts }, outcomes)), hosts };
+      const summaries = fleets.map((fleet) => summarizeFleet(caller, { fleet, hosts }, outcomes));
+      return redactFleetLogs(caller, { fleets: summaries, hosts });
     },
   }),
   route({
@@ -80,11 +81,11 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { caller } = context;
       const { fleet, hosts } = await findFleet(context);
-      return {
+      return redactFleetLogs(caller, {
         ...summarizeFleet(caller, { fleet, hosts }, await readOutcomes(context)),
         revisions: fleet.record.revisions.map((one) => ({ ...one, spec: redactFleetSpec(caller, one.spec) })),
         workers: listFleetWorkers(fleet.name, hosts),
-      };
+      });
     },
   }),
   route({

@@ -35,6 +35,10 @@ const revision = z
     comment: z.string().optional(),
     isRollback: z.literal(true).optional().describe('Present if it returns to an earlier revision.'),
     skipsCheck: z.literal(true).optional().describe('Present if it was applied with --skip-check.'),
+    failure: z
+      .string()
+      .optional()
+      .describe('Why a replaced revision failed. With the "payloads" right, log lines follow.'),
     spec,
   })
   .meta({ id: 'FleetRevision' });

@@ -66,7 +66,7 @@ const DETAILS = Object.entries({
     ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
     ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
     ...['every-action', 'failed-reads', 'http-contract', 'long-runs', 'rights-pages', 'sensitive-details'],
-    ...['finding-pages', 'tls-sign-in'],
+    ...['finding-pages', 'problem-pages', 'tls-sign-in'],
   ],
   'e2e/coordinator': ['backup', 'membership', 'memory-full', 'migrate-tasks', 'restore-ensemble'],
   'e2e/deployment': [

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { Overview, TaskId, TaskReport } from '@reeve/sdk';
+import type { TaskId, TaskReport } from '@reeve/sdk';
+import type { Status } from '../src/commands/cluster/read-status.ts';
 import { formatOverview } from '../src/commands/cluster/status-command.ts';
 import { formatReport } from '../src/commands/tasks/get-task.ts';
 import type { DemoResult } from '../src/demo/demo.ts';
@@ -80,7 +81,8 @@ describe('colorsFor()', () => {
 });
 
 describe('formatOverview()', () => {
-  const overview: Overview = {
+  const overview: Status = {
+    problems: [],
     primary: { masterId: 'm1', host: 'box', pid: 1, since: now - 90_000, epoch: 3 },
     masters: 2,
     workers: 1,
@@ -106,17 +108,10 @@ describe('formatOverview()', () => {
     ]);
   });
 
-  test('shows why the primary keeps failing', () => {
-    const primary = {
-      masterId: 'm1',
-      host: 'box',
-      pid: 1,
-      since: now,
-      epoch: 3,
-      failing: { terms: 4, reason: 'disk full' },
-    };
-    expect(formatOverview({ ...overview, primary }, output, now)).toContain(
-      'problem  the primary master has failed 4 times in a row: disk full',
+  test('shows each problem with its advice', () => {
+    const problems = [{ key: 'a', code: 'a', severity: 'error', message: 'Disk full', advice: 'Free it.' }] as const;
+    expect(formatOverview({ ...overview, problems }, output, now)).toContain(
+      'problems  Disk full\n            Free it.\n',
     );
   });
 

@@ -1,8 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Overview, Problem } from '@reeve/console/answers';
-import { type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../src/data/dismissed-problems.ts';
+import { type DismissedProblems, isDismissed, withoutResolved } from '../src/data/dismissed-problems.ts';
 
 const failing = (tasks: number): Problem => ({
+  key: 'failing a',
   code: 'failing',
   severity: 'error',
   message: `resize failed ${tasks} times`,
@@ -10,15 +11,22 @@ const failing = (tasks: number): Problem => ({
   tasks,
 });
 const pausedOf = (name: string): Problem => ({
+  key: `paused ${name}`,
   code: 'paused',
   severity: 'warning',
   message: `Schedule ${name} is paused`,
   page: '/schedules',
 });
-const nobody: Problem = { code: 'no_primary', severity: 'error', message: 'No primary master', page: '/machines' };
+const nobody: Problem = {
+  key: 'no_primary',
+  code: 'no_primary',
+  severity: 'error',
+  message: 'No primary master',
+  page: '/machines',
+};
 
 const put = (...problems: readonly Problem[]): DismissedProblems =>
-  Object.fromEntries(problems.map((problem) => [keyOf(problem), problem.tasks ?? 0]));
+  Object.fromEntries(problems.map((problem) => [problem.key, problem.tasks ?? 0]));
 const seen = (problems: readonly Problem[], more: Partial<Overview> = {}) => ({ problems, ...more }) as Overview;
 
 describe('dismissed problems', () => {

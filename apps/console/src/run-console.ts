@@ -35,7 +35,7 @@ import { createMetricsReader } from './http/metrics-route.ts';
 import { createPorts } from './http/ports.ts';
 import { startNotifier } from './notifications/notifier.ts';
 import { readDetailedReasons } from './overview/detailed-reasons.ts';
-import { buildOverview } from './overview/overview.ts';
+import { surveyIndex } from './overview/overview.ts';
 import type { ServedLiveLogs } from './remote-workers/live-logs.ts';
 import { TurnWorkers } from './remote-workers/turn-workers.ts';
 import { TRANSFERS, WorkerValues } from './remote-workers/worker-values.ts';
@@ -256,13 +256,13 @@ function createOverviewCache(
         .get()
         .then(({ value }) => maskSchedules({ state: { sensitive } }, value))
         .catch(() => []);
-      const coordinators = caches.coordinators.latest();
+      const [ensemble, zooKeeper = []] = [caches.coordinators.latest(), caches.zooKeeper.latest()];
       const now = Date.now();
       const survey = surveyRows(index.rows, now);
       open = survey.open;
       const detailed = detailedReasons.latest() ?? new Map();
       return {
-        ...buildOverview({ index, survey, cluster, coordinators, schedules, detailed, now }),
+        ...surveyIndex({ index, survey, cluster, ensemble, zooKeeper, schedules, detailed, now }),
         ...namespaceField,
         ...describeLoading({ index, watcher }),
         ...describeSearchRange({ index }, {}),

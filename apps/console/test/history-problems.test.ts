@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { HistoryState } from '@reeve/task-store';
-import { findHistoryProblems } from '../src/overview/history-problems.ts';
+import { findHistoryProblems } from '../src/problems/history-problems.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const NOW = 10 * DAY_MS;

@@ -73,7 +73,13 @@ describe('AddressGuard', () => {
 
 describe('problem notifications', () => {
   const problem = (message: string, filter?: Record<string, string>) => {
-    return { code: 'failing', severity: 'error' as const, message, ...(filter && { filter }) };
+    return {
+      key: `failing ${filter?.cause}`,
+      code: 'failing',
+      severity: 'error' as const,
+      message,
+      ...(filter && { filter }),
+    };
   };
   const nobody = { at: 0, problems: [] };
 
@@ -94,11 +100,9 @@ describe('problem notifications', () => {
     });
   });
 
-  test('do not repeat a problem that another release reported in other words', () => {
-    const known = { at: 0, problems: [{ key: 'no_primary No master decides', code: 'no_primary', message: '' }] };
-    expect(
-      buildNotification([{ code: 'no_primary', severity: 'error', message: 'No primary master' }], known, 1e6),
-    ).toBeUndefined();
+  test('do not repeat a problem that is stored under a key of an earlier format', () => {
+    const known = { at: 0, problems: [{ key: 'failing {"cause":"1"}', code: 'failing', message: 'a failed' }] };
+    expect(buildNotification([problem('a failed', { cause: '1' })], known, 1e6)).toBeUndefined();
   });
 
   test('fit the length limit of chat services', () => {

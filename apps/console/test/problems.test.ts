@@ -1,187 +1,142 @@
-import { expect, test } from '@jest/globals';
-import { surveyRows, TaskIndex } from '@reeve/task-index';
-import { newTaskId, SPEC_DEFAULTS } from '@reeve/tasks';
-import { findProblems } from '../src/overview/problems.ts';
+import { describe, expect, test } from '@jest/globals';
+import type { WaitingGroup } from '@reeve/sdk/following';
+import type { FailureGroup } from '@reeve/task-index';
+import { ensembleView, type MemberView, memberView } from '../src/ensemble/index.ts';
+import { findProblems, gradeProblem, summarizeProblems } from '../src/problems/find-problems.ts';
+import type { ProblemSources } from '../src/problems/problem.ts';
 
-type Sources = Parameters<typeof findProblems>[0];
-
-/** A cluster with a primary and no pauses. */
+const NOW = 2 * 3_600_000;
+const worker = { record: { host: 'h1', queues: ['default'] } };
 const QUIET = {
-  primary: {},
-  throttles: { listOpenBreakers: () => [] },
-  pauses: new Map(),
-  handlerPauses: new Map(),
-  lateness: new Map(),
-  workers: [],
+  primary: { masterId: 'm1' },
+  workers: [worker],
+  ...{ lostWorkers: [], namespaces: [], failingHandlers: [], openBreakers: [], subscriptions: [] },
+  ...{ pauses: new Map(), handlerPauses: new Map(), lateness: new Map(), fleets: new Map() },
+  ...{ backups: {}, outboxes: [], certificates: [], otherProcesses: [] },
 };
 
-/** Finds the problems when one task waits in each of `queues` queues with reason `code`. */
-function problemsWith(queues: number, code: string, lateness: ReadonlyMap<string, number> = new Map()) {
-  const now = 3_600_000;
-  const waiting = Array.from({ length: queues }, (_, at) => ({
-    kind: { queue: `q${at}`, handler: 'resize' },
-    reason: { code, message: `no worker serves queue q${at}` },
-    ready: 1,
-    delayed: 0,
-    running: 0,
-    readySince: at,
-  })) as unknown as Sources['waiting'];
-  const cluster = { at: now, value: { ...QUIET, lateness } } as unknown as Sources['cluster'];
-  return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting, now, coordinators: undefined });
+/** Finds the problems of a healthy cluster with these changes. */
+function find({ cluster, ...sources }: Partial<Omit<ProblemSources, 'cluster'>> & { readonly cluster?: object }) {
+  const state = { ...QUIET, ...cluster } as unknown as ProblemSources['cluster'];
+  return findProblems({ cluster: state, waiting: [], ensemble: undefined, zooKeeper: [], now: NOW, ...sources });
 }
 
-test('findProblems() reports a parent and child that deadlock on a limit', () => {
-  expect(problemsWith(1, 'limit_held_by_parents')).toMatchObject([{ code: 'cannot_start', severity: 'error' }]);
+function group(code: string, more: Partial<WaitingGroup> = {}): WaitingGroup {
+  return { code, message: code, tasks: 1, queue: 'q', handler: 'a', dueAt: NOW - 10_000, ...more };
+}
+
+const fleets = (state: object) => new Map([['images', state]]);
+const failure = (message: string, more: object = {}) =>
+  ({
+    ...{ cause: { id: message, code: 'handler_failed', message }, work: { handler: 'mail' } },
+    ...{ tasks: 0, latest: '1', common: {}, ...more },
+  }) as FailureGroup;
+
+test.each<[string, Parameters<typeof find>[0], string | undefined, string?]>([
+  ['a healthy cluster', {}, undefined],
+  ['no primary', { cluster: { primary: undefined } }, 'no_primary', 'critical'],
+  ['a failing primary', { cluster: { primary: { failing: { terms: 3 } } } }, 'primary_failing', 'critical'],
+  ['no worker', { cluster: { workers: [] } }, 'no_workers', 'critical'],
+  ['a fleet that has scaled to zero', { cluster: { workers: [], fleets: fleets({ count: 0 }) } }, undefined],
+  ['a failed fleet', { cluster: { fleets: fleets({ problem: 'x' }) } }, 'fleet_failing', 'warning'],
+  ['a lost worker', { cluster: { lostWorkers: [{ workerId: 'w', tasks: 1 }] } }, 'worker_lost', 'warning'],
+  ['an old process', { cluster: { otherProcesses: [{ description: 'x' }] } }, 'other_version', 'warning'],
+  ['an open breaker', { cluster: { openBreakers: [{ kind: 'key', name: 'a' }] } }, 'breaker_open', 'warning'],
+  ['no history process', { cluster: { history: { servers: [], gaps: [] } } }, 'history_unavailable', 'warning'],
+  ['full ZooKeeper', { zooKeeper: [{ severity: 'critical', subject: '', message: '' }] }, 'zookeeper_full', 'critical'],
+  ['busy slots', { waiting: [group('slots_busy')] }, undefined],
+  ['a concurrency limit', { waiting: [group('key_limited', { dueAt: 0 })] }, undefined],
+  ['a deadlock on a limit', { waiting: [group('limit_held_by_parents')] }, 'cannot_start', 'warning'],
+  ['drained workers', { waiting: [group('workers_draining')] }, 'cannot_start', 'warning'],
+  ['a task that was just submitted', { waiting: [group('queue_not_served', { dueAt: NOW - 1 })] }, undefined],
+  ['a stranded task', { waiting: [group('release_not_served', { release: 'v1' })] }, 'release_not_served', 'warning'],
+  ['a handed-back task', { waiting: [group('change_not_deployed')] }, 'change_not_deployed', 'warning'],
+  ['a late queue', { waiting: [group('slots_busy', { dueAt: 0 })] }, 'late', 'ok'],
+  [
+    'a queue within its threshold',
+    { waiting: [group('slots_busy', { dueAt: 1 })], cluster: { lateness: new Map([['q', NOW]]) } },
+    undefined,
+  ],
+  ['a recent pause', { cluster: { pauses: new Map([['q', { since: NOW - 1 }]]) } }, undefined],
+  ['an old pause', { cluster: { handlerPauses: new Map([['a', { since: 0 }]]) } }, 'paused', 'ok'],
+  ['an old drain', { cluster: { workers: Array(2).fill({ ...worker, drain: { since: 0 } }) } }, 'paused', 'ok'],
+  ['an outage', { away: { since: 0 }, cluster: { primary: undefined } }, 'no_coordinator', 'critical'],
+])('findProblems() for %s', (_, sources, ...[code, grade]) => {
+  expect(find(sources).map((problem) => [problem.code, gradeProblem(problem)])).toEqual(code ? [[code, grade]] : []);
 });
 
-test('findProblems() reports sleeping tasks whose release has no worker', () => {
-  const kind = { queue: 'default', handler: 'order', repeat: 'repeatable', attemptsMax: 1 } as const;
-  const open = [kind, { ...kind, pinnedTo: 'v1' }].map((one) => ({ kind: one, ready: 0, delayed: 2, running: 0 }));
-  const cluster = { at: 0, value: QUIET } as unknown as Sources['cluster'];
-  const sources = { index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 0, coordinators: undefined };
-  expect(findProblems({ ...sources, open })).toMatchObject([
-    { code: 'release_not_served', severity: 'error', tasks: 2, filter: { pinnedTo: 'v1' } },
+test("findProblems() names a fleet's failure without the worker's log", () => {
+  const problem = 'revision 1 failed: exited with exit code 1\npassword=hunter2';
+  expect(find({ cluster: { fleets: fleets({ problem }) } })).toMatchObject([
+    { message: 'Fleet images: revision 1 failed: exited with exit code 1', page: '/fleets/images' },
   ]);
 });
 
-test('findProblems() reports a task that workers hand back, until one has kept it for ten seconds', () => {
-  const [index, taskId] = [new TaskIndex(), newTaskId(0, new Uint8Array(10))];
-  const cluster = { at: 0, value: QUIET } as unknown as Sources['cluster'];
-  const findAt = (now: number) =>
-    findProblems({
-      index,
-      cluster,
-      schedules: [],
-      waiting: [],
-      open: surveyRows(index.rows, now).open,
-      now,
-      coordinators: undefined,
-    });
-  index.submitted(taskId);
-  index.learnSpec(taskId, {
-    ...SPEC_DEFAULTS,
-    work: { kind: 'handler', handler: 'order', payload: null },
-    submittedAt: 0,
-  });
-  index.released(taskId);
-  index.takeUnread(1);
-  index.learnRetry(taskId, { attempts: 1, workersLost: 0, notBefore: 500, suspended: { missingChange: 'tax' } });
-  const problem = { code: 'change_not_deployed', severity: 'error', tasks: 1, filter: { handler: 'order' } };
-  expect([findAt(0), index.get(taskId)]).toMatchObject([[problem], { suspended: true }]);
-  index.assigned(taskId, { workerId: 'w' }, 500);
-  expect([findAt(2_500), findAt(10_500)]).toMatchObject([[problem], []]);
+test("findProblems() gives a failing handler's newest error message, if it is known", () => {
+  const cluster = { failingHandlers: [{ handler: 'mail', error: 'handler_failed', message: 'by its code' }] };
+  const failures = [failure('old'), failure('Mailbox full', { latest: '2' }), failure('x', { work: {}, latest: '3' })];
+  const [known, unknown] = [...find({ cluster, failures }), ...find({ cluster })];
+  expect([known?.message, unknown?.message]).toEqual(['Handler mail is failing: Mailbox full', 'by its code']);
+  expect(known?.key).toBe(unknown?.key);
 });
 
-test('findProblems() reports a primary whose terms keep failing', () => {
-  const primary = { masterId: 'a', failing: { terms: 3, reason: 'quota exceeded' } };
-  const cluster = { at: 0, value: { ...QUIET, primary } } as unknown as Sources['cluster'];
-  const sources = { index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 0, coordinators: undefined };
-  expect(findProblems(sources)).toMatchObject([{ code: 'primary_failing', severity: 'error' }]);
-});
+describe('findProblems() for tasks that cannot start', () => {
+  const stuck = (more: Partial<WaitingGroup>) => group('queue_not_served', more);
+  const due = { state: 'waiting', phase: ['ready', 'retrying'], queue: ['q'] };
+  const command = { handler: undefined, command: 'ls' };
 
-test('findProblems() reports a missing coordinator only after a grace period', () => {
-  const now = 60_000;
-  const cluster = { at: now, value: QUIET } as unknown as Sources['cluster'];
-  const member = { address: 'b:2181', problem: 'is unreachable' };
-  const told = (status: string, since: number) => {
-    const coordinators = { status, since, members: [{ address: 'a:2181', problem: '' }, member] };
-    const view = coordinators as unknown as Sources['coordinators'];
-    return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting: [], now, coordinators: view });
-  };
-  expect(told('degraded', 1_000)).toMatchObject([
-    { code: 'coordinator_missing', message: 'Coordinator b:2181 is unreachable', since: 1_000 },
-  ]);
-  expect([...told('degraded', 59_000), ...told('no_quorum', 1_000)]).toEqual([]);
-});
-
-test('findProblems() names the unhealthy coordinators during an outage', () => {
-  const told = (members: readonly object[]) => {
-    const cluster = { at: 0, value: QUIET, away: { since: 0, reason: '' } } as unknown as Sources['cluster'];
-    const coordinators = { status: 'no_quorum', members } as unknown as Sources['coordinators'];
-    return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 1, coordinators })[0]
-      ?.advice;
-  };
-  const silent = { address: 'b:2181', problem: 'is unreachable' };
-  expect(told([{ address: 'a:2181', problem: 'has no leader' }, silent])).toBe(
-    'a:2181 has no leader, b:2181 is unreachable.',
-  );
-  expect(told([{ address: 'a:2181', problem: '' }])).toBe('Run "reeve coordinator status" for details.');
-});
-
-test.each([
-  ['queue_not_served', '996 more tasks cannot start, for 996 other reasons'],
-  ['slots_busy', '996 other queues have high latency'],
-])('findProblems() summarizes %s in a thousand queues in five lines', (code, last) => {
-  expect(problemsWith(5, code)).toHaveLength(5);
-  const problems = problemsWith(1_000, code);
-  expect(problems).toHaveLength(5);
-  expect(problems.at(-1)).toMatchObject({ message: last, since: 4 });
-});
-
-test.each([
-  [5, expect.stringMatching(/^handler-\d failed: broken$/)],
-  [6, '2 more tasks failed with 2 other causes'],
-])('findProblems() reports %i causes of failure in five lines', (causes, last) => {
-  const [index, now] = [new TaskIndex(), 1_766_000_000_000];
-  for (let at = 0; at < causes; at += 1) {
-    const taskId = newTaskId(now, new Uint8Array(10).fill(at));
-    const work = { kind: 'handler', handler: `handler-${at}`, payload: null } as const;
-    index.submitted(taskId);
-    index.takeUnread(1);
-    index.learnSpec(taskId, { ...SPEC_DEFAULTS, work, submittedAt: now });
-    const error = { code: 'handler_failed', message: 'broken' } as const;
-    index.ended(taskId, { outcome: 'failed', attempts: 1, finishedAt: now, error });
-  }
-  const cluster = { at: now, value: QUIET } as unknown as Sources['cluster'];
-  const problems = findProblems({ index, cluster, schedules: [], waiting: [], now, coordinators: undefined });
-  expect(problems).toHaveLength(5);
-  expect(problems.at(-1)?.message).toEqual(last);
-});
-
-test('findProblems() ignores a concurrency limit, but reports slots held by parents', () => {
-  expect(problemsWith(1, 'key_limited')).toEqual([]);
-  expect(problemsWith(1, 'slots_held_by_parents')).toMatchObject([{ code: 'cannot_start' }]);
-});
-
-test('findProblems() reports pauses and drains older than an hour', () => {
-  const now = 2 * 3_600_000;
-  const [old, fresh] = [{ since: 1_000, by: 'ada', reason: 'new disk' }, { since: now - 1_000 }];
-  const value = {
-    ...QUIET,
-    pauses: new Map(Object.entries({ images: old, mail: fresh })),
-    handlerPauses: new Map(Object.entries({ resize: old, fetch: fresh })),
-    workers: [
-      { record: { host: 'h7' }, drain: old },
-      { record: { host: 'h7' }, drain: old },
-      { record: { host: 'h8' }, drain: fresh },
-      { record: { host: 'h9' } },
+  test.each<[string, readonly WaitingGroup[], object | undefined]>([
+    [
+      'two handlers',
+      [stuck({ tasks: 30 }), stuck({ tasks: 10, handler: 'b', dueAt: NOW })],
+      { ...due, handler: ['a', 'b'] },
     ],
-  };
-  const cluster = { at: now, value } as unknown as Sources['cluster'];
-  const told = findProblems({
-    index: new TaskIndex(),
-    cluster,
-    schedules: [],
-    waiting: [],
-    now,
-    coordinators: undefined,
+    ['a handler and a command', [stuck({ tasks: 30 }), stuck({ tasks: 10, ...command })], due],
+    ['tasks that no filter tells from others', [stuck({ tasks: 40 }), group('slots_busy')], undefined],
+  ])('selects exactly the counted tasks of %s', (_, waiting, filter) => {
+    expect(find({ waiting }).map(({ tasks, filter }) => ({ tasks, filter }))).toEqual([{ tasks: 40, filter }]);
   });
-  expect(told.map(({ message }) => message)).toEqual([
-    'Queue images is paused by ada: new disk',
-    'Handler resize is paused by ada: new disk',
-    'Host h7 is drained by ada: new disk',
-  ]);
-  expect(told.map(({ page }) => page)).toEqual(['/queues/images', '/handlers/resize', '/machines']);
+
+  test('keeps the key while the tasks change, and gives the command for a worker', () => {
+    const [first, later] = [[stuck({})], [stuck({}), stuck({ handler: 'b' })]].flatMap((waiting) => find({ waiting }));
+    expect([later?.key, later?.advice]).toEqual([first?.key, expect.stringContaining('reeve worker --queues q')]);
+  });
 });
 
-test('findProblems() reports a queue that exceeds its latency threshold', () => {
-  const wishes = [3_600_000, 30_000, 600_000].map((lateMs, at) => [`q${at}`, lateMs] as const);
-  const problems = problemsWith(4, 'slots_busy', new Map(wishes));
-  expect(problems[0]?.advice).toBe('Reason: no worker serves queue q1.');
-  expect(problems[0]?.page).toBe('/queues/q1');
-  expect(problems.map(({ code, message }) => `${code}: ${message}`)).toEqual([
-    'late: Queue q1 has high latency: its oldest task has waited more than 30s, its configured threshold',
-    'late: Queue q2 has high latency: its oldest task has waited more than 10m, its configured threshold',
-    'late: Queue q3 has high latency: its oldest task has waited 60 minutes',
-  ]);
+describe('findProblems() for coordinators', () => {
+  const srvr = (mode: string) => `Zxid: 0x100000001\nMode: ${mode}\n`;
+  const leader = (followers: number) =>
+    memberView('a:1', srvr('leader'), `zk_quorum_size\t3\nzk_synced_followers\t${followers}\n`);
+  const [follower, silent] = [memberView('b:1', srvr('follower'), undefined), memberView('c:1', undefined, undefined)];
+
+  test.each<[string, readonly MemberView[], number | undefined, readonly string[]]>([
+    ['a whole ensemble', [leader(2), follower], undefined, []],
+    ['only followers', [follower], undefined, []],
+    ['servers that ignore four-letter words', [memberView('a:1', '', '')], undefined, []],
+    ['a missing one', [leader(1), follower, silent], undefined, ['Coordinator c:1 is unreachable']],
+    ['one that may be restarting', [leader(1), follower, silent], NOW - 1_000, []],
+    ['a missing one that is not listed', [leader(1)], 0, ['Only 2 of 3 coordinators are online']],
+  ])('with %s', (_, members, since, messages) => {
+    const ensemble = { ...ensembleView(members), ...(since !== undefined && { since }) };
+    expect(find({ ensemble }).map(({ message }) => message)).toEqual(messages);
+  });
+
+  test('is critical at once for different data', () => {
+    const ensemble = { ...ensembleView([{ ...leader(2), mismatch: 'b differs' }]), since: NOW };
+    expect(find({ ensemble }).map(gradeProblem)).toEqual(['critical']);
+  });
+
+  test('names the unhealthy ones during an outage', () => {
+    expect(find({ away: { since: 0 }, ensemble: ensembleView([silent]) })[0]?.advice).toBe('c:1 is unreachable.');
+  });
+});
+
+test('summarizeProblems() keeps five lines of each code', () => {
+  const summarize = (length: number) => {
+    const failures = Array.from({ length }, (_, at) => failure(`cause ${at}`, { tasks: 2 }));
+    return summarizeProblems(find({ failures, cluster: { pauses: new Map([['q', { since: 0 }]]) } }));
+  };
+  expect(summarize(5).map(({ tasks }) => tasks)).toEqual([2, 2, 2, 2, 2, undefined]);
+  expect(summarize(1_000).slice(4)).toMatchObject([{ tasks: 1_992, page: '/failures' }, { code: 'paused' }]);
+  expect(new Set(summarize(1_000).map(({ key }) => key)).size).toBe(6);
 });

@@ -180,7 +180,7 @@ test('three members apply their roles, and one without a quorum is alive but not
   await expect(first?.run('namespaces create other')).rejects.toThrow(': 5 ');
   for (const server of [first, ...others]) expect(server?.process.stderr).not.toContain('no_auth');
   await others.pop()?.process.stop(WAIT_MS);
-  const problem = `coordinator 127.0.0.1:${members[2]?.port} is unreachable`;
+  const problem = `Coordinator 127.0.0.1:${members[2]?.port} is unreachable`;
   const isNamed = async () => (await first?.run(`status --auth ${auth}`).catch(() => ''))?.includes(problem);
   // The stopped member may have been the leader.
   await eventually(isNamed, { what: 'status names the stopped member', deadlineMs: WAIT_MS });

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { atTestEnd, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventuallyPasses, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { Member, reeve } from '../fleet.ts';
 
 let address = '';
@@ -71,7 +71,8 @@ test('a task that no worker can run waits, and status names the missing requirem
       expect.objectContaining({ message: expect.stringMatching(/2048 MiB.*1024 MiB/) }),
     ]),
   );
-  expect(await run('status', '--check')).toMatchObject({ code: 1, stdout: expect.stringContaining('zone=c') });
+  const reported = { code: 1, stdout: expect.stringContaining('zone=c') };
+  await eventuallyPasses(async () => expect(await run('status', '--check')).toMatchObject(reported), 30_000);
   expect((await run('workers')).stdout).toMatch(/OFFERS.*\na-.* zone=a, disk=ssd, 1024 MiB /);
   await run('tasks', 'cancel', ...ids);
 });

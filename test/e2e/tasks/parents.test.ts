@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, test } from '@jest/globals';
+import { test } from '@jest/globals';
 import { connect } from '@reeve/sdk';
 import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
@@ -22,7 +22,9 @@ test('commands that block the only two slots while waiting for their own tasks a
   const areHeldUp = async () =>
     (await session.status()).reasons.some(({ code, tasks }) => code === 'slots_held_by_parents' && tasks === 2);
   await eventually(areHeldUp, { what: 'both children wait for the slots of their parents', deadlineMs: 20_000 });
-  const check = new TestProcess(reeve('status', '--check', '--connect', servers), {});
-  expect(await check.exited).toMatchObject({ code: 1 });
-  expect(check.stdout).toMatch(/\b2 tasks.*\bparents\b/);
+  const isReported = async () => {
+    const check = new TestProcess(reeve('status', '--check', '--connect', servers), {});
+    return (await check.exited).code === 1 && /\b2 tasks.*\bparents\b/.test(check.stdout);
+  };
+  await eventually(isReported, { what: 'the check warns', deadlineMs: 30_000 });
 }, 90_000);

@@ -58,7 +58,7 @@ test('an open circuit breaker is explained everywhere, and can be closed', async
   const tasks = await Promise.all([1, 2].map(() => reeve.submit('down', {}, options)));
   const message = /^circuit breaker of key down:a is open: next probe in (59|60) min$/;
   for (const task of tasks) await waitsFor(task, 'breaker_open', message);
-  expect((await run('status')).stdout).toMatch(/breakers +circuit breaker of key down:a is open/);
+  expect((await run('status')).stdout).toMatch(/The circuit breaker of key down:a is open/);
   expect(await web.ask('/breakers')).toMatchObject({ breakers: [{ name: 'down', open: [{ name: 'down:a' }] }] });
   expect(await web.ask('/breakers/key/down/close', {})).toEqual({ kind: 'key', name: 'down', closed: 1 });
   await eventually(async () => (await reeve.breakers.list())[0]?.open.length === 1, { what: 'it opens again' });

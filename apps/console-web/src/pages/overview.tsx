@@ -11,7 +11,7 @@ import { countText, numberText, rateText } from '../components/text/format.ts';
 import { Icon } from '../components/text/icon.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
 import { type Filter, tasksHref, toQuery } from '../data/address.ts';
-import { canDismiss, type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../data/dismissed-problems.ts';
+import { canDismiss, type DismissedProblems, isDismissed, withoutResolved } from '../data/dismissed-problems.ts';
 import { overview } from '../data/live.ts';
 import { listQueues, narrowToOperable } from '../data/operable.ts';
 import { findLimit, may } from '../data/session.ts';
@@ -37,15 +37,15 @@ export function OverviewPage() {
   const tasks = Object.values(now.tasks).reduce((sum, count) => sum + count, 0);
   return (
     <>
-      <h1>{formatHeadline(open.length)}</h1>
+      <h1>{open.length === 0 && now.problems.length > 0 ? 'No new problems' : formatHeadline(open.length)}</h1>
       {open.length > 0 && (
         <ul class="problems">
           {open.map((problem) => (
-            <ProblemLine key={keyOf(problem)} problem={problem} />
+            <ProblemLine key={problem.key} problem={problem} />
           ))}
         </ul>
       )}
-      {now.away === undefined && <ClusterSummary now={now} isHealthy={open.length === 0} />}
+      {now.away === undefined && <ClusterSummary now={now} isHealthy={now.problems.length === 0} />}
       {now.problems.length > open.length && (
         <p class="aside">
           {countText(now.problems.length - open.length, 'problem')} dismissed.{' '}
@@ -68,7 +68,7 @@ export function formatHeadline(problems: number): string {
 
 function ProblemLine({ problem }: { readonly problem: Problem }) {
   const { severity, message, since, advice, filter, retry, page, tasks = 0 } = problem;
-  const dismiss = () => dismissed.set(JSON.stringify({ ...JSON.parse(dismissed.value), [keyOf(problem)]: tasks }));
+  const dismiss = () => dismissed.set(JSON.stringify({ ...JSON.parse(dismissed.value), [problem.key]: tasks }));
   return (
     <li class={severity}>
       <span class="sign">

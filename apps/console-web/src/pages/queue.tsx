@@ -18,6 +18,7 @@ import { Loading, Since } from '../components/text/text.tsx';
 import { toQuery } from '../data/address.ts';
 import { queueSummaries } from '../data/live.ts';
 import { may } from '../data/session.ts';
+import { shellWord } from '../data/shell-word.ts';
 import { useStore } from '../data/store.ts';
 
 /** Queues need no declaration, so an unknown name is an empty queue. */
@@ -69,7 +70,11 @@ export function QueuePage({ name }: { readonly name: string }) {
       <QueueTenants queue={name} />
       <StatisticsTable by="handler" statistics={statistics} filter={filter} />
       {may('read') && (
-        <WorkersSection serves={(record) => record.queues.includes(name)} emptyText="No worker serves this queue" />
+        <WorkersSection
+          serves={(record) => record.queues.includes(name)}
+          emptyText="No worker serves this queue"
+          command={`reeve worker --queues ${shellWord(name)} --handlers ./handlers.ts`}
+        />
       )}
       <RecentTasks filter={filter} />
     </>

@@ -1,44 +1,28 @@
-import type { ConnectOptions, MasterSummary, PrimarySummary, Reeve, ScheduleReport, WorkerSummary } from '@reeve/sdk';
+import type { ConnectOptions, Reeve, ScheduleReport } from '@reeve/sdk';
 import {
+  type ClusterState,
   getSession,
   MembershipReader,
-  type PausesAndLimits,
-  readFailingHandlers,
+  readClusterState,
   readKeyLimits,
-  readPausesAndLimits,
-  readQueueLateness,
-  readSubscriptions,
   Throttles,
 } from '@reeve/sdk/following';
 import { countKeyLoads, type TaskIndex } from '@reeve/task-index';
-import { type HistoryState, HistoryStore, PermitStore, readBackupRecord, readOutboxes } from '@reeve/task-store';
+import { PermitStore, readAll } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
-import type { BackupRecord, EventSubscription, FailingHandler, OutboxState, TaskId } from '@reeve/tasks';
+import { type CountsRecord, decodeCounts, type TaskId } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
-import { readConsoleCertificates } from '../ensemble/console-certificates.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
-import type { HeldCertificate } from '../ensemble/expiring-certificates.ts';
 import { parseAddresses, queryMember } from '../ensemble/query-member.ts';
+import { readServices, readZooKeeperProblems, type ServiceState } from '../problems/read-services.ts';
+import type { ZooKeeperProblem } from '../problems/zookeeper-problems.ts';
 import { CachedValue } from './cached-value.ts';
 import { addSteps, summarizeLimitedKeys } from './limited-keys.ts';
 
-/** Cluster membership, pauses and limits. */
-export interface ClusterMembership extends PausesAndLimits {
-  readonly workers: readonly WorkerSummary[];
-  readonly masters: readonly MasterSummary[];
-  readonly primary: PrimarySummary | undefined;
-  /** Configured latency thresholds by queue, in milliseconds. */
-  readonly lateness: ReadonlyMap<string, number>;
+/** Cluster membership, settings and services. */
+export interface ClusterMembership extends ClusterState, ServiceState, Pick<CountsRecord, 'missingChanges'> {
   /** The state of the rate limits of queues and handlers. */
   readonly throttles: Throttles;
-  readonly backups?: BackupRecord;
-  readonly outboxes?: readonly OutboxState[];
-  readonly subscriptions?: readonly EventSubscription[];
-  /** Absent if the namespace has no history. */
-  readonly history?: HistoryState | undefined;
-  readonly failingHandlers?: readonly FailingHandler[];
-  /** The expiring certificates of the consoles. */
-  readonly certificates?: readonly HeldCertificate[];
 }
 
 export interface Fleets {
@@ -52,7 +36,14 @@ export interface Ensemble extends EnsembleView {
 }
 
 /** Maximum age of each cache. It bounds the coordinator reads, whatever the number of viewers. */
-const AGE_MS_MAX = { membership: 2_000, schedules: 5_000, fleets: 5_000, coordinators: 2_000, keys: 2_000 };
+const AGE_MS_MAX = {
+  membership: 2_000,
+  schedules: 5_000,
+  fleets: 5_000,
+  coordinators: 2_000,
+  keys: 2_000,
+  zooKeeper: 30_000,
+};
 /** A coordinator that takes longer to respond counts as unreachable. */
 const READ_MS_MAX = 3_000;
 
@@ -63,6 +54,7 @@ export class ClusterCaches {
   readonly fleets: CachedValue<Fleets>;
   readonly limitedKeys: CachedValue<LimitedKeys>;
   readonly coordinators: CachedValue<Ensemble>;
+  readonly zooKeeper: CachedValue<readonly ZooKeeperProblem[]>;
 
   /** @param index receives the workers' releases and supplies the concurrency keys of tasks */
   constructor(reeve: Reeve, servers: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
@@ -73,39 +65,16 @@ export class ClusterCaches {
       ageMsMax: AGE_MS_MAX.membership,
       read: () =>
         connection.run(async (client, request) => {
-          const membership = new MembershipReader(client, layout, request);
-          const [workers, masters, primary, pausesAndLimits, lateness, history, backups, outboxes] = await Promise.all([
-            membership.workers(),
-            membership.masters(),
-            membership.primary(),
-            readPausesAndLimits(client, layout, request),
-            readQueueLateness(client, layout, request),
-            new HistoryStore(client, layout.root).read(request),
-            readBackupRecord(client, layout.root, request),
-            readOutboxes(client, layout, request),
-          ]);
-          for (const { workerId, record } of workers)
-            if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
-          const [throttles, failingHandlers, certificates, subscriptions] = await Promise.all([
+          const [cluster, services, throttles, [counts]] = await Promise.all([
+            readClusterState(client, { layout, request }),
+            readServices(client, { layout, request }),
             Throttles.read(client, layout, { request }),
-            readFailingHandlers(client, layout, request),
-            readConsoleCertificates(client, layout.root, request),
-            readSubscriptions(client, { layout, workers }, request),
+            readAll(client, [layout.counts], request),
           ]);
-          return {
-            workers,
-            masters,
-            primary,
-            ...pausesAndLimits,
-            lateness,
-            throttles,
-            history,
-            backups,
-            outboxes,
-            subscriptions,
-            failingHandlers,
-            certificates,
-          };
+          for (const { workerId, record } of cluster.workers)
+            if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
+          const { missingChanges } = (counts && 'data' in counts && decodeCounts(counts.data)) || {};
+          return { ...cluster, ...services, throttles, missingChanges };
         }, deadline),
     });
     this.schedules = new CachedValue({
@@ -133,6 +102,10 @@ export class ClusterCaches {
       },
     });
     this.coordinators = createEnsembleCache(servers);
+    this.zooKeeper = new CachedValue({
+      ageMsMax: AGE_MS_MAX.zooKeeper,
+      read: () => connection.run((client, request) => readZooKeeperProblems(client, { layout, request }, servers)),
+    });
     this.fleets = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.fleets,

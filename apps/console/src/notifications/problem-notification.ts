@@ -22,15 +22,14 @@ export function buildNotification(
   before: ReportedProblems,
   now: number,
 ): ProblemNotification | undefined {
-  const open = new Map(problems.map((problem) => [identify(problemKey(problem)), problem]));
-  const known = new Set(before.problems.map(({ key }) => identify(key)));
-  const began = [...open].filter(([identity]) => !known.has(identity)).map(([, problem]) => problem);
-  const ended = before.problems.filter(({ key }) => !open.has(identify(key)));
+  // Keys are stored, and their format is not fixed, so an equal message also identifies a problem.
+  const isSame = (a: ReportedProblem, b: Problem) => a.key === b.key || a.message === b.message;
+  const began = problems.filter((problem) => !before.problems.some((known) => isSame(known, problem)));
+  const ended = before.problems.filter((known) => !problems.some((problem) => isSame(known, problem)));
   if (began.length + ended.length === 0 || now - before.at < INTERVAL_MS_MIN) return undefined;
-  const reported = [...open.values()].map((problem) => toReported(problemKey(problem), problem));
   return {
-    event: buildProblemEvent({ began, ended, open: open.size }, now),
-    reported: { at: now, problems: reported },
+    event: buildProblemEvent({ began, ended, open: problems.length }, now),
+    reported: { at: now, problems: problems.map(toReported) },
   };
 }
 
@@ -54,20 +53,7 @@ export function buildProblemEvent({ began, ended, open }: Change, now: number): 
   return { type: 'problems.changed', timestamp: new Date(now).toISOString(), text: formatText(began, ended), data };
 }
 
-/** Identifies a problem independently of its counts and times. */
-function problemKey({ code, filter, message }: Problem): string {
-  return `${code} ${filter === undefined ? message.replaceAll(/\d+/g, '#') : JSON.stringify(filter)}`;
-}
-
-/** Strips the wording from a stored key, so that consoles of different releases agree on which problems are new. */
-function identify(key: string): string {
-  const [code = '', firstWord = ''] = key.split(' ');
-  if (firstWord.startsWith('{') || code === 'paused' || code === 'certificate_expiring') return key;
-  if (code === 'skipping') return key.split(': ')[0] ?? key;
-  return code === 'coordinator_missing' ? `${code} ${key.match(/(?<!\S)\S+:#/g)}` : code;
-}
-
-function toReported(key: string, { code, message, since }: Problem): ReportedProblem {
+function toReported({ key, code, message, since }: Problem): ReportedProblem {
   return { key, code, message, ...(since !== undefined && { since }) };
 }
 

@@ -1,51 +1,49 @@
-import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
-import { BLOB_WAIT, countBusySlots, countSlots, listBlobWaits, NOTICE_QUEUE } from '@reeve/tasks';
+import { buildOverview } from '@reeve/sdk/following';
+import { failuresSince, type OpenTasks, type Survey, type TaskIndex } from '@reeve/task-index';
+import { NOTICE_QUEUE } from '@reeve/tasks';
 import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
 import type { Cached } from '../cache/cached-value.ts';
 import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
+import { findProblems, summarizeProblems } from '../problems/find-problems.ts';
+import type { ProblemSources } from '../problems/problem.ts';
 import { type DetailedReasons, withDetailedReasons } from './detailed-reasons.ts';
 import { longestFirst } from './overview-changes.ts';
-import { findProblems, type ScheduleHealth } from './problems.ts';
-import { explainKinds, type WaitingKind } from './waiting.ts';
+import { explainKinds, toWaitingGroups, type WaitingKind } from './waiting.ts';
 
-const REASONS_MAX = 100;
+/** Failures count as problems for a day. */
+const FAILURES_MS = 24 * 3_600_000;
 const QUEUE_REASONS_MAX = 50;
 /** Maximum number of queues that are listed only because they have finished tasks. */
 const IDLE_QUEUES_MAX = 1_000;
 
-export interface OverviewSources {
+export interface OverviewSources extends Pick<ProblemSources, 'ensemble' | 'zooKeeper' | 'schedules' | 'now'> {
   readonly index: TaskIndex;
   readonly survey: Survey;
   readonly cluster: Cached<ClusterMembership>;
-  /** Missing until the first read. */
-  readonly coordinators: Ensemble | undefined;
-  readonly schedules: readonly ScheduleHealth[];
   /** Waiting reasons that the index cannot determine. */
   readonly detailed: DetailedReasons;
-  readonly now: number;
 }
 
-/** Builds the overview from cached state, without I/O. */
-export function buildOverview(sources: OverviewSources): Overview {
-  const { index, cluster, coordinators, detailed, now } = sources;
-  const { workers, masters, primary } = cluster.value;
-  const { counts, open } = sources.survey;
-  const waiting = withDetailedReasons(explainKinds(open, cluster.value, now), detailed);
+/** Builds the overview from the index and the caches, and adds the details that only the console has. */
+export function surveyIndex(sources: OverviewSources): Overview {
+  const { index, ensemble, detailed, now } = sources;
+  const { value: cluster, away } = sources.cluster;
+  const { counts: tasks, open } = sources.survey;
+  const kinds = withDetailedReasons(explainKinds(open, cluster, now), detailed);
+  const queues = withReasons(summarizeQueues(open, sources), kinds);
+  const waiting = toWaitingGroups(kinds, open, cluster);
+  const survey = { tasks, counts: 'exact', queues, waiting, isSampled: false } as const;
+  const { primary, masters, workers, slots, busySlots, reasons } = buildOverview(cluster, survey, now);
+  const failures = failuresSince(index.rows, { since: now - FAILURES_MS, now });
   const { rates } = index;
-  const queues = withReasons(summarizeQueues(open, sources), waiting);
   return {
     at: now,
-    ...(cluster.away && { away: cluster.away }),
+    ...(away && { away }),
     ...(primary && { primary: { ...primary } }),
-    masters: masters.length,
-    workers: workers.length,
-    ...(coordinators && { coordinators: summarizeEnsemble(coordinators) }),
-    slots: countSlots(workers),
-    busySlots: countBusySlots(workers),
-    tasks: counts,
-    queues,
-    reasons: summarizeReasons(waiting, listBlobWaits(workers).length),
-    problems: findProblems({ ...sources, waiting, open }),
+    ...(ensemble && { coordinators: summarizeEnsemble(ensemble) }),
+    ...{ masters, workers, slots, busySlots, tasks, queues },
+    reasons: [...reasons],
+    problems: summarizeProblems(findProblems({ ...sources, cluster, away, waiting, failures })),
     perMinute: {
       submitted: [...rates.perMinute('submitted', now)],
       succeeded: [...rates.perMinute('succeeded', now)],
@@ -122,13 +120,3 @@ function countWorkersByQueue({ workers }: ClusterMembership): ReadonlyMap<string
 
 type QueueTally = Required<Pick<OpenTasks, 'ready' | 'delayed' | 'running' | 'readySince'>>;
 const NO_TASKS: QueueTally = { ready: 0, delayed: 0, running: 0, readySince: Number.POSITIVE_INFINITY };
-
-function summarizeReasons(waiting: readonly WaitingKind[], blobWaits: number): Overview['reasons'] {
-  const reasons = new Map<string, Overview['reasons'][number]>();
-  if (blobWaits > 0) reasons.set(BLOB_WAIT.message, { ...BLOB_WAIT, tasks: blobWaits });
-  for (const { reason, ready } of waiting) {
-    const tasks = (reasons.get(reason.message)?.tasks ?? 0) + ready;
-    reasons.set(reason.message, { code: reason.code, message: reason.message, tasks });
-  }
-  return [...reasons.values()].sort((a, b) => b.tasks - a.tasks).slice(0, REASONS_MAX);
-}

@@ -19,8 +19,9 @@ export { readSubscriptions } from './events/subscriptions.ts';
 export { type Incomplete, toIncomplete } from './history/history-client.ts';
 export { mergePages } from './history/merge-pages.ts';
 export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
+export { buildOverview, type TaskSurvey, type WaitingGroup, withStranded } from './query/build-overview.ts';
+export { type ClusterState, readClusterState } from './query/cluster-state.ts';
 export { explainTasks } from './query/explain-tasks.ts';
-export { readFailingHandlers } from './query/failing-handlers.ts';
 export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {
   type PausesAndLimits,
@@ -34,7 +35,7 @@ export {
   readQueuePauses,
 } from './query/limits.ts';
 export { MembershipReader } from './query/membership-reader.ts';
-export { explainStranded } from './query/releases.ts';
+export { surveyCluster } from './query/overview-reader.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
 export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from './query/waiting-facts.ts';
 export {

@@ -31,10 +31,11 @@ import { isNextServer } from './nextjs/next-server.ts';
 import { mergeDefaults } from './options/handler-defaults.ts';
 import { requireKnownOptions, takeOptions } from './options/known-options.ts';
 import type { HostResults } from './options/submit-options.ts';
+import { buildOverview } from './query/build-overview.ts';
 import { type FindQuery, findTask } from './query/find-task.ts';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
-import { OverviewReader } from './query/overview-reader.ts';
+import { surveyCluster } from './query/overview-reader.ts';
 import { listReleases, type ReleaseSummary } from './query/releases.ts';
 import { FILTER_FIELDS, toIndexFilter } from './query/task-filter.ts';
 import type { ListOptions, TaskPage } from './query/task-list.ts';
@@ -390,7 +391,11 @@ export class Reeve {
   /** Returns the cluster status: the primary, workers, task counts, and why tasks are waiting. */
   async status(given?: CallOptions): Promise<Overview> {
     const options = takeOptions(given, 'status()');
-    return this.#connection.run((client, request) => new OverviewReader(client, this.#layout, request).read(), options);
+    const { cluster, survey } = await this.#connection.run(
+      (client, request) => surveyCluster(client, { layout: this.#layout, request }),
+      options,
+    );
+    return buildOverview(cluster, survey, Date.now());
   }
 
   /** Closes the connection. Pending operations reject with `closed`. Idempotent. */

@@ -68,7 +68,7 @@ async function showStatus(context: Context, { wait = 0 }: RawStatus): Promise<Ex
 async function addCapacity(view: EnsembleView, context: Context): Promise<Status> {
   if (view.status === 'no_quorum' || view.members.some(({ clusterId }) => clusterId !== undefined)) return view;
   const { readCapacity } = await import('@reeve/task-store');
-  const { checkUsage } = await import('../cluster/zookeeper-problems.ts');
+  const { checkUsage } = await import('@reeve/console/problems');
   const cluster = withoutNamespace(context);
   try {
     const capacity = await withClient(

@@ -19,7 +19,7 @@ export interface OutboxStatus extends OutboxState {
   readonly problems: readonly OutboxProblem[];
 }
 
-export async function readOutboxStatuses(reeve: Reeve, options: CallOptions): Promise<readonly OutboxStatus[]> {
+async function readOutboxStatuses(reeve: Reeve, options: CallOptions): Promise<readonly OutboxStatus[]> {
   const { connection, layout } = getSession(reeve);
   const states = await connection.run((client, request) => readOutboxes(client, layout, request), options);
   return states.map((state) => ({ ...state, problems: listOutboxProblems(state, Date.now()) }));

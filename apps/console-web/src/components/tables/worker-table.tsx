@@ -4,7 +4,7 @@ import { type Read, useClusterQuery, useQuery } from '../../data/use-query.ts';
 import { renderKnown } from '../layout/pending.tsx';
 import { Section } from '../layout/section.tsx';
 import { HandlerLink, NameLinks, QueueLink, WorkerLink } from '../text/name-links.tsx';
-import { Empty, Time } from '../text/text.tsx';
+import { Copyable, Empty, Time } from '../text/text.tsx';
 import { type Column, LongRows } from './rows.tsx';
 
 export interface ListedWorker extends WorkerSummary {
@@ -45,16 +45,22 @@ export function WorkerTable({ workers, running }: TableProps) {
 interface SectionProps {
   readonly serves: (record: NonNullable<WorkerSummary['record']>) => boolean;
   readonly emptyText: string;
+  /** The command that starts a suitable worker. */
+  readonly command?: string;
 }
 
 /** The workers of a queue or a handler. */
-export function WorkersSection({ serves, emptyText }: SectionProps) {
+export function WorkersSection({ serves, emptyText, command }: SectionProps) {
   const [read, running] = [useWorkers(), useRunningTasks()];
   if (read.is !== 'ready') return null;
   const workers = read.data.workers.filter(({ record }) => record && serves(record));
   return (
     <Section title="Workers">
-      {workers.length === 0 ? <Empty title={emptyText} /> : <WorkerTable workers={workers} running={running} />}
+      {workers.length === 0 ? (
+        <Empty title={emptyText}>{command && <Copyable text={command} />}</Empty>
+      ) : (
+        <WorkerTable workers={workers} running={running} />
+      )}
     </Section>
   );
 }

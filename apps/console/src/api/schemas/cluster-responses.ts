@@ -6,6 +6,7 @@ import { count, indexRange, labels, loading, reason, recordTime, taskState, time
 
 const problem = z
   .object({
+    key: z.string().describe('Identifies the problem for as long as it lasts.'),
     code: z.string(),
     severity: z.enum(['error', 'warning']),
     message: z.string(),

@@ -1,141 +1,70 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Coordination } from '@reeve/client';
 import { getDueAt } from '@reeve/task-index';
-
-import { ThrottleReader } from '@reeve/task-store';
-import {
-  countBusySlots,
-  countSlots,
-  describeMissingChange,
-  describeOpenBreaker,
-  isAbandonedSubscription,
-  type Layout,
-  UNKNOWN_QUEUE,
-} from '@reeve/tasks';
-
-import { STRANDED_CODES } from '@reeve/tasks/stranded';
-import { readSubscriptions } from '../events/subscriptions.ts';
-import { readLeads } from '../namespaces/namespace-primaries.ts';
+import { BLOB_WAIT, listBlobWaits, programName, UNKNOWN_QUEUE } from '@reeve/tasks';
 import type { BucketSize } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
-import { readFailingHandlers } from './failing-handlers.ts';
-import { MembershipReader, type WorkerSummary } from './membership-reader.ts';
-import {
-  byBacklog,
-  type LostWorker,
-  type Overview,
-  type QueueSummary,
-  type ReasonSummary,
-  type TaskCounts,
-} from './overview.ts';
-import { explainStranded } from './releases.ts';
+import { type TaskSurvey, type WaitingGroup, withStranded } from './build-overview.ts';
+import { type ClusterState, readClusterState } from './cluster-state.ts';
+import { byBacklog, type QueueSummary, type TaskCounts } from './overview.ts';
 import { type CountedQueues, completeCounts, countSample, readPublishedCounts, sumTallies } from './task-counts.ts';
-import { listFolders, type ScanOptions, scanAssignments } from './task-scan.ts';
-import { REASONS_MAX, type SampledWaiting, waitingReasons } from './waiting-reasons.ts';
+import { type ScanOptions, scanAssignments } from './task-scan.ts';
+import { type ClusterView, reasonOfEach } from './waiting-reasons.ts';
 import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
 
 /** Enough for a primary that keeps up. An operator who looks at a cluster in trouble needs an estimate now. */
 const COUNTS_WAIT_MS = 400;
 
-/** Builds the cluster overview. It works without a master. */
-export class OverviewReader {
-  readonly #client: Coordination;
-  readonly #scan: ScanOptions;
-
-  constructor(client: Coordination, layout: Layout, request: RequestOptions) {
-    this.#client = client;
-    this.#scan = { layout, request };
-  }
-
-  async read(): Promise<Overview> {
-    const members = new MembershipReader(this.#client, this.#scan.layout, this.#scan.request);
-    const [workers, masters, primary, running, sizes] = await Promise.all([
-      members.workers(),
-      members.masters(),
-      members.primary(),
-      scanAssignments(this.#client, this.#scan),
-      readBucketSizes(this.#client, this.#scan),
-    ]);
-    const [published, sampled] = await Promise.all([
-      readPublishedCounts(this.#client, this.#scan, { primary, waitMs: COUNTS_WAIT_MS }),
-      sampleWaiting(this.#client, this.#scan, { sizes, running }),
-    ]);
-    const { since, waiting } = summarizeWaiting(sampled);
-    const [counted, reasons, lost, namespaces, failingHandlers, open, subscriptions] = await Promise.all([
-      completeCounts(published, () => countSample(this.#client, this.#scan, { sizes, running, waiting: sampled })),
-      waitingReasons(this.#client, this.#scan, { waiting, workers, running, primary }),
-      this.#lostWorkers(),
-      readLeads(this.#client, this.#scan.layout.root, this.#scan.request),
-      readFailingHandlers(this.#client, this.#scan.layout, this.#scan.request),
-      new ThrottleReader(this.#client, this.#scan.layout, this.#scan.request).readOpenBreakers(),
-      readSubscriptions(this.#client, { layout: this.#scan.layout, workers }, this.#scan.request),
-    ]);
-    const abandonedSubscriptions = subscriptions.filter((one) => isAbandonedSubscription(one, Date.now()));
-    const openBreakers = open.map((one) => ({ ...one, message: describeOpenBreaker(one, Date.now()) }));
-    return {
-      ...(primary === undefined ? {} : { primary }),
-      masters: masters.length,
-      workers: workers.length,
-      slots: countSlots(workers),
-      busySlots: countBusySlots(workers),
-      tasks: toTaskCounts(counted, sizes),
-      counts: counted.counts,
-      queues: toQueueSummaries(counted),
-      ...(since === undefined ? {} : { oldestWaitingSince: since }),
-      reasons: withExactStranded(reasons, counted, workers),
-      ...(waiting.some(({ weight }) => weight !== 1) && { areReasonsSampled: true }),
-      ...(namespaces.length > 0 && { namespaces }),
-      ...(lost.length === 0 ? {} : { lostWorkers: lost }),
-      ...(failingHandlers.length > 0 && { failingHandlers }),
-      ...(openBreakers.length > 0 && { openBreakers }),
-      ...(abandonedSubscriptions.length > 0 && { abandonedSubscriptions }),
-    };
-  }
-
-  /** Finds disconnected workers whose tasks have not been reassigned yet. */
-  async #lostWorkers(): Promise<readonly LostWorker[]> {
-    const { layout, request } = this.#scan;
-    // Read both in one request, or a worker that joins in between would appear lost.
-    const [known = [], alive = []] = await listFolders(this.#client, [layout.assignments, layout.workers], request);
-    const living = new Set(alive);
-    const gone = known.filter((workerId) => !living.has(workerId));
-    const paths = gone.map((workerId) => layout.assignmentsOf(workerId));
-    const folders = await listFolders(this.#client, paths, request);
-    return folders.flatMap((taskIds, at) =>
-      taskIds.length === 0 ? [] : [{ workerId: gone[at] as string, tasks: taskIds.length }],
-    );
-  }
+/** Reads what `buildOverview` needs from the coordinators, with a sample of the tasks. It works without a master. */
+export async function surveyCluster(
+  client: Coordination,
+  scan: ScanOptions,
+): Promise<{ readonly cluster: ClusterState; readonly survey: TaskSurvey }> {
+  const [cluster, running, sizes] = await Promise.all([
+    readClusterState(client, scan),
+    scanAssignments(client, scan),
+    readBucketSizes(client, scan),
+  ]);
+  const { primary, workers } = cluster;
+  const [published, sampled] = await Promise.all([
+    readPublishedCounts(client, scan, { primary, waitMs: COUNTS_WAIT_MS }),
+    sampleWaiting(client, scan, { sizes, running }),
+  ]);
+  const [counted, waiting] = await Promise.all([
+    completeCounts(published, () => countSample(client, scan, { sizes, running, waiting: sampled })),
+    explainSample(client, scan, { sampled, workers, running, primary }),
+  ]);
+  // These tasks count as running, although they make no progress.
+  const blobWaits = { ...BLOB_WAIT, tasks: listBlobWaits(workers).filter((taskId) => running.has(taskId)).length };
+  const survey = {
+    tasks: toTaskCounts(counted, sizes),
+    counts: counted.counts,
+    queues: toQueueSummaries(counted),
+    waiting: withStranded([blobWaits, ...waiting], counted, workers),
+    isSampled: waiting.some(({ tasks }) => tasks > 0 && tasks !== 1),
+  };
+  return { cluster, survey };
 }
 
-/** Returns the readable tasks of the sample, oldest first, and the earliest time at which one of them became due. */
-function summarizeWaiting(sampled: WaitingSample['waiting']): {
-  readonly since: number | undefined;
-  readonly waiting: readonly SampledWaiting[];
-} {
-  const tasks = sampled.flatMap(({ spec, ...task }) => (spec === undefined ? [] : [{ ...task, spec }]));
+/** Returns a group for each readable task of the sample, oldest first. */
+async function explainSample(
+  client: Coordination,
+  scan: ScanOptions,
+  { sampled, ...view }: ClusterView & { readonly sampled: WaitingSample['waiting'] },
+): Promise<readonly WaitingGroup[]> {
+  const waiting = sampled
+    .flatMap(({ spec, ...task }) => (spec === undefined ? [] : [{ ...task, spec }]))
+    .sort((a, b) => (a.taskId < b.taskId ? -1 : 1));
+  const reasons = await reasonOfEach(client, scan, { ...view, waiting });
   const now = Date.now();
-  // An id may be much older than its task, for example that of a child or an outbox row.
-  const times = tasks.flatMap(({ spec, retry, retriedAt }) => {
+  return waiting.map(({ spec, retry, retriedAt, weight }, at) => {
+    const { code, message } = reasons[at] as (typeof reasons)[number];
+    const { queue, work } = spec;
     const notBefore = Math.max(spec.notBefore, retry?.notBefore ?? 0);
-    return notBefore > now ? [] : Math.max(notBefore, getDueAt(spec, retriedAt));
+    // An id may be much older than its task, for example that of a child or an outbox row.
+    const dueAt = Math.max(notBefore, Math.min(now, getDueAt(spec, retriedAt)));
+    const named = work.kind === 'handler' ? { handler: work.handler } : { command: programName(work) };
+    return { code, message, tasks: weight, queue, ...named, dueAt };
   });
-  const since = times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
-  const waiting = tasks.filter(({ weight }) => weight > 0);
-  return { since, waiting: waiting.sort((a, b) => (a.taskId < b.taskId ? -1 : 1)) };
-}
-
-/** A sample could miss the few tasks that are left on an old release, and those that a worker is about to hand back. */
-function withExactStranded(
-  reasons: readonly ReasonSummary[],
-  { pins, missingChanges = [] }: CountedQueues,
-  workers: readonly WorkerSummary[],
-): readonly ReasonSummary[] {
-  if (pins === undefined) return reasons;
-  const stranded = explainStranded(pins, workers).map(({ release: _, ...reason }) => reason);
-  const byChange = new Map<string, number>();
-  for (const { change, tasks } of missingChanges) byChange.set(change, (byChange.get(change) ?? 0) + tasks);
-  const handedBack = Array.from(byChange, ([change, tasks]) => ({ ...describeMissingChange(change), tasks }));
-  const others = reasons.filter(({ code }) => !STRANDED_CODES.has(code));
-  return [...stranded, ...handedBack, ...others].slice(0, REASONS_MAX).sort((a, b) => b.tasks - a.tasks);
 }
 
 function toTaskCounts({ queues, counts }: CountedQueues, sizes: readonly BucketSize[]): TaskCounts {

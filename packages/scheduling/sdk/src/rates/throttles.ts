@@ -69,10 +69,6 @@ export class Throttles {
     return [...this.#limits.queue.keys()];
   }
 
-  listOpenBreakers(): readonly OpenBreaker[] {
-    return [...this.#open.values()];
-  }
-
   /** Returns an open circuit breaker, the rate limit or hold that delays a task the longest, or else its slowest rate limit. */
   find(spec: TaskSpec, now: number, cost = spec.cost): Throttle | undefined {
     const open =

@@ -10,6 +10,7 @@ import {
   type HostRecord,
   type HostReport,
   type Records,
+  tryDecodeRecord,
 } from '@reeve/fleets';
 import { decodeCounts, Layout, type PinCount } from '@reeve/tasks';
 import { readAll } from '../read-records.ts';
@@ -48,6 +49,17 @@ export class FleetStore {
 
   async fleet(name: string): Promise<StoredFleet | undefined> {
     return (await this.#fleets([name]))[0];
+  }
+
+  /** Reads only the observed state of each fleet, by name. */
+  async states(): Promise<ReadonlyMap<string, FleetState>> {
+    const names = await this.#names('fleet-states');
+    const found = await readAll(
+      this.#client,
+      names.map((name) => this.#paths.path('fleet-states', name)),
+    );
+    const states = found.map((one) => ('data' in one ? tryDecodeRecord('fleet state', one.data) : undefined));
+    return new Map(names.map((name, at) => [name, states[at] ?? {}]));
   }
 
   /** Creates a fleet, or updates it if it still has the version in `before`. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { MEBIBYTE } from '@reeve/base/units';
-import { listZooKeeperProblems, type ServerAnswers } from '../src/commands/cluster/zookeeper-problems.ts';
+import { listZooKeeperProblems, type ServerAnswers } from '../src/problems/zookeeper-problems.ts';
 
 const CAPACITY = { server: 'zookeeper', capacityBytes: 400 * MEBIBYTE, usedBytes: 0, isCounted: true } as const;
 const toCons = (host: string, count: number): string => ` /${host}:40000[1](queued=0,recved=1,sent=1)\n`.repeat(count);
@@ -24,7 +24,7 @@ test.each<[Partial<ServerAnswers>, RegExp]>([
   [{ conf: `dataDirSize=100\ndataLogSize=${20 * 2 ** 30}` }, /20480 MiB.*autopurge/],
   [{ cons: toCons('[0:0:0:0:0:0:0:1]', 50) }, /50 of at most 60 connections from \[0:0:0:0:0:0:0:1\]/],
 ])('a setting that will hurt is a warning (row %#)', (answers, message) => {
-  expect(listZooKeeperProblems(CAPACITY, [{ ...DEFAULTS, ...answers }])).toEqual([
+  expect(listZooKeeperProblems(CAPACITY, [{ ...DEFAULTS, ...answers }])).toMatchObject([
     { severity: 'warning', message: expect.stringMatching(message) },
   ]);
 });

@@ -1,14 +1,17 @@
 import { findMissingStandby, type HistoryState, listBlobProblems } from '@reeve/task-store';
-import type { Problem } from '../api/schemas/responses.ts';
+import { type Finding, withSubject } from './problem.ts';
 
 /** A gap counts as a problem for a day after it last grew. */
 const GAP_MS = 24 * 3_600_000;
 
 /** Reports an outage of task history, problems of its blob store, and runs that were deleted before they were archived. */
-export function findHistoryProblems(history: HistoryState | undefined, now: number): readonly Problem[] {
+export function findHistoryProblems(history: HistoryState | undefined, now: number): readonly Finding[] {
   if (history === undefined) return [];
   const problems = listBlobProblems(history).map(
-    (problem): Problem => ({ ...problem, severity: problem.code === 'blob_store_failing' ? 'warning' : 'error' }),
+    (problem): Finding => ({
+      ...withSubject(problem),
+      severity: problem.code === 'blob_store_failing' ? 'warning' : 'error',
+    }),
   );
   const advice = 'Run "reeve history status" for details.';
   if (history.servers.length === 0) {

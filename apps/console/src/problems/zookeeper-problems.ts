@@ -11,6 +11,8 @@ export type ServerAnswers = { readonly address: string } & { readonly [Word in (
 
 export interface ZooKeeperProblem {
   readonly severity: 'warning' | 'critical';
+  /** The server and the check. */
+  readonly subject: string;
   readonly message: string;
 }
 
@@ -33,28 +35,37 @@ export function listZooKeeperProblems(
   servers: readonly ServerAnswers[],
 ): readonly ZooKeeperProblem[] {
   const warnings = servers.flatMap((server) =>
-    [checkHeap(server, capacity), checkSessions(server), checkConnections(server), checkFiles(server)].flatMap(
-      (problem) => (problem === undefined ? [] : `ZooKeeper ${server.address} ${problem}`),
-    ),
+    Object.entries({
+      heap: checkHeap,
+      sessions: checkSessions,
+      connections: checkConnections,
+      files: checkFiles,
+    }).flatMap(([name, check]): readonly ZooKeeperProblem[] => {
+      const problem = check(server, capacity);
+      const [subject, message] = [`${server.address} ${name}`, `ZooKeeper ${server.address} ${problem}`];
+      return problem === undefined ? [] : [{ severity: 'warning', subject, message }];
+    }),
   );
-  return [...checkCapacity(capacity), ...warnings.map((message) => ({ severity: 'warning', message }) as const)];
+  return [...checkCapacity(capacity), ...warnings];
 }
 
 /** Reports a cluster that is full, or nearly so. */
 export function checkUsage({ usedBytes, capacityBytes }: ZooKeeperCapacity): ZooKeeperProblem | undefined {
   const usage = `Reeve uses ${formatMebibytes(usedBytes)} of its capacity of ${formatMebibytes(capacityBytes)} on ZooKeeper`;
   const advice = 'drain or delete a backlog, or see "reeve coordinator capacity --help"';
-  if (usedBytes >= capacityBytes) return { severity: 'critical', message: `${usage}, and refuses new work; ${advice}` };
-  if (usedBytes >= NEARLY_FULL_SHARE * capacityBytes) return { severity: 'warning', message: `${usage}; ${advice}` };
+  if (usedBytes >= capacityBytes)
+    return { severity: 'critical', subject: 'usage', message: `${usage}, and refuses new work; ${advice}` };
+  if (usedBytes >= NEARLY_FULL_SHARE * capacityBytes)
+    return { severity: 'warning', subject: 'usage', message: `${usage}; ${advice}` };
   return undefined;
 }
 
-export function checkCapacity(capacity: ZooKeeperCapacity): readonly ZooKeeperProblem[] {
+function checkCapacity(capacity: ZooKeeperCapacity): readonly ZooKeeperProblem[] {
   const problem = checkUsage(capacity);
   if (problem !== undefined) return [problem];
   const message =
     'ZooKeeper does not count this namespace, so a backlog can exhaust its heap; start a master that may create znodes below /zookeeper/quota';
-  return capacity.isCounted ? [] : [{ severity: 'warning', message }];
+  return capacity.isCounted ? [] : [{ severity: 'warning', subject: 'quota', message }];
 }
 
 function checkHeap({ envi, mntr }: ServerAnswers, { usedBytes, capacityBytes }: ZooKeeperCapacity): string | undefined {

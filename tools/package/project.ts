@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OUT, ROOT } from './entries.ts';
 
@@ -29,9 +29,12 @@ export function writeProject(): void {
 
 function exportsOf(folder: string): readonly (readonly [string, string])[] {
   const { name, exports = {} } = JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')) as Manifest;
-  return Object.entries(exports).flatMap(([path, { source }]) =>
-    source === undefined ? [] : [[join(name, path), join(folder, source)] as const],
-  );
+  return Object.entries(exports).flatMap(([path, { source }]) => {
+    if (source === undefined) return [];
+    if (path !== './*') return [[join(name, path), join(folder, source)] as const];
+    const files = globSync('**/*.ts', { cwd: join(ROOT, folder, 'src') });
+    return files.map((file) => [join(name, file.replace(/\.ts$/, '')), join(folder, 'src', file)] as const);
+  });
 }
 
 interface Manifest {

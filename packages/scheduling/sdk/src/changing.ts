@@ -7,7 +7,7 @@ export { takeLimited } from './admin/take-limited.ts';
 export { TaskDeleter } from './admin/task-deleter.ts';
 export { getSession } from './connection/session-access.ts';
 export { listReceivedKeys } from './encryption/received-keys.ts';
-export { decryptPage } from './encryption/tasks.ts';
+export { decryptPage } from './query/task-list.ts';
 export { addArchivedMatches, countArchivedMatches, indexArchived, toHistoryFilter } from './history/archived-index.ts';
 export { notErasedError } from './history/history-client.ts';
 export { listWithArchived } from './history/list-archived.ts';

@@ -1,5 +1,5 @@
 import { refusal } from '../../cli-error.ts';
-import { withAccess } from '../../commands/access/actions.ts';
+import { withAccess } from '../../commands/access/with-access.ts';
 import { listSkipped, type NamespaceAccess, visitOtherNamespaces } from '../../commands/access/each-namespace.ts';
 import { readMembers } from '../../commands/coordinator/members-actions.ts';
 import { APPLIED_FILE, markApplied } from '../rotate-secrets.ts';

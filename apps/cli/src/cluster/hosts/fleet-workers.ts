@@ -1,7 +1,7 @@
 import { messageOf } from '@reeve/base';
 import { isDrained, type WorkerProcess } from '@reeve/fleets';
 import type { StoredHost } from '@reeve/task-store/fleets';
-import { waitForFleetWorkers } from '../../commands/fleets/hosts-actions.ts';
+import { waitForFleetWorkers } from './wait-for-workers.ts';
 import { retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import type { Deployment } from './deployment.ts';

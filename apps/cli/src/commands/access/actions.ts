@@ -1,15 +1,14 @@
 import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
 import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
-import { codeOf } from '@reeve/base';
-import type { Client } from '@reeve/client';
 import { quote, usageError } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
+import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readPayload } from '../../input/json-input.ts';
 import { parseRoleHolder } from '../../input/role-holder.ts';
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { renderTable } from '../../output/table.ts';
+import { withAccess } from './with-access.ts';
 import type { NamespaceAccess } from './each-namespace.ts';
 
 /** Maximum number of znodes that `access check` inspects. */
@@ -241,22 +240,3 @@ function noteUnreadable({ output }: Context, namespaces: readonly string[]): voi
 
 type Store = import('@reeve/access').AccessStore;
 
-export async function withAccess<T>(
-  context: Context,
-  work: (store: Store, signal: AbortSignal, client: Client) => Promise<T>,
-): Promise<T> {
-  const { AccessStore } = await import('@reeve/access');
-  const { root } = context.settings;
-  return withClient(context, async (client: Client) => {
-    const store = new AccessStore(client, root);
-    try {
-      return await work(store, context.signal, client);
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      // Roles can be granted before the first master has created the root znode.
-      const { ensureRoot } = await import('../../ensure-root.ts');
-      await ensureRoot(client, root);
-      return work(store, context.signal, client);
-    }
-  });
-}

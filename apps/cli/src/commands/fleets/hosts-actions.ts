@@ -1,5 +1,5 @@
+import { waitForFleetWorkers } from '../../cluster/hosts/wait-for-workers.ts';
 import { formatDuration } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
 import { type HostDrain, isDrained } from '@reeve/fleets';
 import type { StoredHost } from '@reeve/task-store/fleets';
@@ -7,13 +7,10 @@ import { formatResources } from '@reeve/tasks/resources';
 import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
+import { retryOnConflict } from '../../fleets/fleet-access.ts';
 import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
-import { interruptible } from '../../processes/interruptible.ts';
-
-const POLL_MS = 500;
 
 interface DrainRequest {
   readonly forMs: number | undefined;
@@ -51,28 +48,6 @@ export async function drainHosts(
   return EXIT_CODES.ok;
 }
 
-/** @throws CliError `deadline_exceeded` */
-export function waitForFleetWorkers(context: Context, names: readonly string[], waitMs: number): Promise<void> {
-  const giveUpAt = performance.now() + waitMs;
-  return withFleets(context, async (store) => {
-    for (;;) {
-      const hosts = await store.hosts();
-      const busy = hosts.find(
-        ({ host, agent, offlineWorkers = [] }) => names.includes(host) && (agent?.workers ?? offlineWorkers).length > 0,
-      );
-      if (busy === undefined) return;
-      if (performance.now() > giveUpAt) {
-        const advice =
-          busy.agent === undefined
-            ? 'The host stays drained. Its agent is offline, so start the agent or stop the workers yourself.'
-            : 'The host stays drained. Check its workers with "reeve workers".';
-        const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice } as const;
-        throw new CliError(facts, `Fleet workers are still running on ${busy.host} after ${formatDuration(waitMs)}`);
-      }
-      await interruptible(sleep(POLL_MS), context.stop);
-    }
-  });
-}
 
 export function resumeHosts(context: Context, names: readonly string[]): Promise<ExitCode> {
   return changeHosts(context, names, undefined);

@@ -1,4 +1,4 @@
-import { toHash } from './journal-table.ts';
+import { toHash } from './short-hash.ts';
 
 /** The members of a race subscribe with the same function, which resolves it. */
 const races = new WeakMap<object, Race>();

@@ -11,7 +11,8 @@ import {
   SUMMARIES_MAX,
   summarizeRefusal,
 } from './failure-summaries.ts';
-import { JournalTable, toHash } from './journal-table.ts';
+import { JournalTable } from './journal-table.ts';
+import { toHash } from './short-hash.ts';
 import { misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { DurablePass } from './replay.ts';

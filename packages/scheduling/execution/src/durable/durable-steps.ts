@@ -18,7 +18,7 @@ import type { Call } from './call.ts';
 import { ABORTED, dropOnError, isInterrupted } from './durable-waits.ts';
 import { addFailedTry, toFailedTry } from './failed-tries.ts';
 import type { StepHold } from './journal.ts';
-import { toHash } from './journal-table.ts';
+import { toHash } from './short-hash.ts';
 import { type MisuseCode, MisuseError, misuse } from './misuse-error.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
 import type { DurablePass } from './replay.ts';

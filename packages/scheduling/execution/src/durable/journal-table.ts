@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { readTable, TABLES, type Table } from '@reeve/run-log';
 import type { Journal } from './journal.ts';
 import type { JournalEntries } from './journal-entries.ts';
@@ -63,7 +62,3 @@ export class JournalTable<Value> {
   }
 }
 
-/** A short, fixed-length form of a key. */
-export function toHash(key: string): string {
-  return createHash('sha256').update(JSON.stringify(key)).digest('base64url').slice(0, 10);
-}

@@ -4,7 +4,7 @@ import { toPlainJson } from '@reeve/base/values';
 import { childId } from '@reeve/sdk/child-id';
 import type { ChildActivity, ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk/in-handler';
 import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { toHash } from '../durable/journal-table.ts';
+import { toHash } from '../durable/short-hash.ts';
 import type { CheckedJournal, CheckedLink, ChildState, ReadChild } from './checked-task.ts';
 import type { ChangedChild, NewCall } from './judge-replay.ts';
 

@@ -4,7 +4,8 @@ import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/task
 import { type AuditedCall, audited, recordEvent } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
-import { decryptPage, decryptStored } from '../encryption/tasks.ts';
+import { decryptStored } from '../encryption/tasks.ts';
+import { decryptPage } from '../query/task-list.ts';
 import { listWithArchived } from '../history/list-archived.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';

@@ -14,7 +14,6 @@ import {
 import { isEncrypted } from '@reeve/tasks/encrypted';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import type { TaskPage, TaskSummary } from '../query/task-list.ts';
 import type { FollowedEvent } from '../streams/stream-types.ts';
 import type { LargeValues } from '../values/large-values.ts';
 import { decryptBatch, decryptRecord, decryptValue } from './decrypt.ts';
@@ -83,11 +82,6 @@ export function decryptReport<T>({ decrypts, keyring }: ReconnectingClient, repo
   return decrypts ? decryptRecord(keyring, report, 'keep') : report;
 }
 
-export async function decryptPage(connection: ReconnectingClient, page: TaskPage): Promise<TaskPage> {
-  const decrypt = (task: TaskSummary) =>
-    task.spec?.encryptionKeyId === undefined ? task : decryptReport(connection, task);
-  return { ...page, tasks: await Promise.all(page.tasks.map(decrypt)) };
-}
 
 /** @throws ReeveError `encryption_key_missing`, `decryption_failed` */
 export function decryptStored({ decrypts, keyring }: ReconnectingClient, value: unknown): unknown {

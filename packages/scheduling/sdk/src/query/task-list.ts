@@ -3,6 +3,8 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import type { IndexFilter, TaskIndex } from '@reeve/task-index';
 import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { decryptReport } from '../encryption/tasks.ts';
 import type { ReeveSession } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
@@ -66,6 +68,12 @@ const READ_BATCH = 200;
 /** A request for one page. */
 export interface PageQuery extends PageOptions {
   readonly filter: IndexFilter;
+}
+
+export async function decryptPage(connection: ReconnectingClient, page: TaskPage): Promise<TaskPage> {
+  const decrypt = (task: TaskSummary) =>
+    task.spec?.encryptionKeyId === undefined ? task : decryptReport(connection, task);
+  return { ...page, tasks: await Promise.all(page.tasks.map(decrypt)) };
 }
 
 /** Lists tasks by scanning the buckets, without involving a master. */

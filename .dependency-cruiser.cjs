@@ -2,6 +2,7 @@
 const forbid = (name, from, to) => ({ name, severity: 'error', from, to });
 
 const SCHEDULING = '^packages/scheduling';
+const COMMANDS = 'cli|command|serve|backup|hosts|demo';
 const SERVER_SIDE = 'tree|replica|storage|server|admin|archive';
 const CLIENT_SIDE = 'client|recipes|configuration|discovery';
 
@@ -14,8 +15,8 @@ module.exports = {
     ),
     forbid('packages-do-not-import-apps', { path: '^packages/' }, { path: '^apps/' }),
     forbid(
-      'only-cli-and-library-import-apps',
-      { path: '^apps/(?!cli/|library/)([^/]+)/src/' },
+      'only-commands-and-library-import-apps',
+      { path: `^apps/(?!(?:${COMMANDS}|library)/)([^/]+)/src/` },
       { path: '^apps/', pathNot: '^apps/$1/' },
     ),
     // A package import goes through the exports of its package.json; a relative path would bypass them.
@@ -58,7 +59,7 @@ module.exports = {
     forbid(
       'store-is-below-sdk-and-execution',
       { path: `${SCHEDULING}/task-store/src/` },
-      { path: `${SCHEDULING}/(sdk|execution)/` },
+      { path: `${SCHEDULING}/(sdk-core|operations|sdk|attempts|durable|execution)/` },
     ),
     forbid(
       'runner-does-not-import-pool-or-executors',

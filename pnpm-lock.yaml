@@ -391,6 +391,54 @@ importers:
         specifier: 7.5.24
         version: 7.5.24
 
+  apps/backup:
+    dependencies:
+      '@reeve/agent':
+        specifier: workspace:*
+        version: link:../agent
+      '@reeve/archive':
+        specifier: workspace:*
+        version: link:../../packages/coordination/archive
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/command':
+        specifier: workspace:*
+        version: link:../command
+      '@reeve/fleets':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/fleets
+      '@reeve/history':
+        specifier: workspace:*
+        version: link:../history
+      '@reeve/operations':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/operations
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk
+      '@reeve/storage':
+        specifier: workspace:*
+        version: link:../../packages/coordination/storage
+      '@reeve/task-index':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-index
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
+      '@reeve/worker':
+        specifier: workspace:*
+        version: link:../worker
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+
   apps/cli:
     dependencies:
       '@prometheus-io/client':
@@ -408,12 +456,18 @@ importers:
       '@reeve/archive':
         specifier: workspace:*
         version: link:../../packages/coordination/archive
+      '@reeve/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
       '@reeve/client':
         specifier: workspace:*
         version: link:../../packages/coordination/client
+      '@reeve/command':
+        specifier: workspace:*
+        version: link:../command
       '@reeve/configuration':
         specifier: workspace:*
         version: link:../../packages/coordination/configuration
@@ -423,9 +477,15 @@ importers:
       '@reeve/coordinator':
         specifier: workspace:*
         version: link:../coordinator
+      '@reeve/demo':
+        specifier: workspace:*
+        version: link:../demo
       '@reeve/discovery':
         specifier: workspace:*
         version: link:../../packages/coordination/discovery
+      '@reeve/durable':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/durable
       '@reeve/execution':
         specifier: workspace:*
         version: link:../../packages/scheduling/execution
@@ -435,12 +495,18 @@ importers:
       '@reeve/history':
         specifier: workspace:*
         version: link:../history
+      '@reeve/hosts':
+        specifier: workspace:*
+        version: link:../hosts
       '@reeve/master':
         specifier: workspace:*
         version: link:../master
       '@reeve/migration':
         specifier: workspace:*
         version: link:../../packages/coordination/migration
+      '@reeve/operations':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/operations
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../../packages/coordination/recipes
@@ -453,6 +519,12 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
+      '@reeve/serve':
+        specifier: workspace:*
+        version: link:../serve
       '@reeve/storage':
         specifier: workspace:*
         version: link:../../packages/coordination/storage
@@ -471,24 +543,15 @@ importers:
       '@reeve/worker':
         specifier: workspace:*
         version: link:../worker
-      cli-progress:
-        specifier: 3.12.0
-        version: 3.12.0
       commander:
         specifier: 15.1.0
         version: 15.1.0
-      get-port:
-        specifier: 7.2.0
-        version: 7.2.0
       handlebars:
         specifier: 4.7.10
         version: 4.7.10
       ignore:
         specifier: 7.0.21
         version: 7.0.21
-      node-forge:
-        specifier: 2.0.1
-        version: 2.0.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -501,6 +564,76 @@ importers:
       tar:
         specifier: 7.5.24
         version: 7.5.24
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testing/testkit
+      '@types/semver':
+        specifier: 7.8.0
+        version: 7.8.0
+
+  apps/command:
+    dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/access
+      '@reeve/agent':
+        specifier: workspace:*
+        version: link:../agent
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/configuration':
+        specifier: workspace:*
+        version: link:../../packages/coordination/configuration
+      '@reeve/console':
+        specifier: workspace:*
+        version: link:../console
+      '@reeve/coordinator':
+        specifier: workspace:*
+        version: link:../coordinator
+      '@reeve/discovery':
+        specifier: workspace:*
+        version: link:../../packages/coordination/discovery
+      '@reeve/recipes':
+        specifier: workspace:*
+        version: link:../../packages/coordination/recipes
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
+      '@reeve/storage':
+        specifier: workspace:*
+        version: link:../../packages/coordination/storage
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
+      '@reeve/wire':
+        specifier: workspace:*
+        version: link:../../packages/coordination/wire
+      '@reeve/worker':
+        specifier: workspace:*
+        version: link:../worker
+      cli-progress:
+        specifier: 3.12.0
+        version: 3.12.0
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
+      string-width:
+        specifier: 9.0.0
+        version: 9.0.0
       yaml:
         specifier: 2.9.1
         version: 2.9.1
@@ -508,15 +641,12 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
     devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testing/testkit
       '@types/cli-progress':
         specifier: 3.11.6
         version: 3.11.6
-      '@types/node-forge':
-        specifier: 1.3.14
-        version: 1.3.14
-      '@types/semver':
-        specifier: 7.8.0
-        version: 7.8.0
 
   apps/console:
     dependencies:
@@ -541,12 +671,18 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../../packages/scheduling/fleets
+      '@reeve/operations':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/operations
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../../packages/coordination/recipes
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-index
@@ -580,6 +716,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -608,6 +747,46 @@ importers:
       pino:
         specifier: 10.4.0
         version: 10.4.0
+
+  apps/demo:
+    dependencies:
+      '@reeve/agent':
+        specifier: workspace:*
+        version: link:../agent
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/command':
+        specifier: workspace:*
+        version: link:../command
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
+      '@reeve/worker':
+        specifier: workspace:*
+        version: link:../worker
+      cli-progress:
+        specifier: 3.12.0
+        version: 3.12.0
+      get-port:
+        specifier: 7.2.0
+        version: 7.2.0
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@types/cli-progress':
+        specifier: 3.11.6
+        version: 3.11.6
 
   apps/history:
     dependencies:
@@ -670,6 +849,49 @@ importers:
         specifier: 8.23.1
         version: 8.23.1
 
+  apps/hosts:
+    dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/access
+      '@reeve/backup':
+        specifier: workspace:*
+        version: link:../backup
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/command':
+        specifier: workspace:*
+        version: link:../command
+      '@reeve/console':
+        specifier: workspace:*
+        version: link:../console
+      '@reeve/fleets':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/fleets
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
+      node-forge:
+        specifier: 2.0.1
+        version: 2.0.1
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testing/testkit
+      '@types/node-forge':
+        specifier: 1.3.14
+        version: 1.3.14
+
   apps/library:
     dependencies:
       '@nestjs/common':
@@ -690,6 +912,9 @@ importers:
       '@reeve/discovery':
         specifier: workspace:*
         version: link:../../packages/coordination/discovery
+      '@reeve/durable':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/durable
       '@reeve/execution':
         specifier: workspace:*
         version: link:../../packages/scheduling/execution
@@ -708,6 +933,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
       '@reeve/server':
         specifier: workspace:*
         version: link:../../packages/coordination/server
@@ -797,6 +1025,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk-core
       '@reeve/task-store':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-store
@@ -807,20 +1038,99 @@ importers:
         specifier: 3.27.0
         version: 3.27.0(@types/node@26.6.13)
 
+  apps/serve:
+    dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/access
+      '@reeve/admin':
+        specifier: workspace:*
+        version: link:../../packages/coordination/admin
+      '@reeve/agent':
+        specifier: workspace:*
+        version: link:../agent
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../packages/foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../packages/coordination/client
+      '@reeve/command':
+        specifier: workspace:*
+        version: link:../command
+      '@reeve/console':
+        specifier: workspace:*
+        version: link:../console
+      '@reeve/coordinator':
+        specifier: workspace:*
+        version: link:../coordinator
+      '@reeve/recipes':
+        specifier: workspace:*
+        version: link:../../packages/coordination/recipes
+      '@reeve/relay':
+        specifier: workspace:*
+        version: link:../relay
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/sdk
+      '@reeve/storage':
+        specifier: workspace:*
+        version: link:../../packages/coordination/storage
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
+      '@reeve/wire':
+        specifier: workspace:*
+        version: link:../../packages/coordination/wire
+      '@reeve/worker':
+        specifier: workspace:*
+        version: link:../worker
+      get-port:
+        specifier: 7.2.0
+        version: 7.2.0
+      pino:
+        specifier: 10.4.0
+        version: 10.4.0
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@reeve/backup':
+        specifier: workspace:*
+        version: link:../backup
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testing/testkit
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
+
   apps/worker:
     dependencies:
       '@oxc-project/runtime':
         specifier: 0.165.1
         version: 0.165.1
+      '@reeve/attempts':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/attempts
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
+      '@reeve/durable':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/durable
       '@reeve/execution':
         specifier: workspace:*
         version: link:../../packages/scheduling/execution
-      '@reeve/sdk':
+      '@reeve/sdk-core':
         specifier: workspace:*
-        version: link:../../packages/scheduling/sdk
+        version: link:../../packages/scheduling/sdk-core
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -1035,11 +1345,118 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
+  packages/scheduling/attempts:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../sdk-core
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+    devDependencies:
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+
+  packages/scheduling/durable:
+    dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../access
+      '@reeve/attempts':
+        specifier: workspace:*
+        version: link:../attempts
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../coordination/client
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../sdk-core
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+
   packages/scheduling/execution:
     dependencies:
       '@prometheus-io/client':
         specifier: 0.16.1
         version: 0.16.1
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../access
+      '@reeve/attempts':
+        specifier: workspace:*
+        version: link:../attempts
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../coordination/client
+      '@reeve/configuration':
+        specifier: workspace:*
+        version: link:../../coordination/configuration
+      '@reeve/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../sdk-core
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
+    devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../testing/testkit
+
+  packages/scheduling/fleets:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+
+  packages/scheduling/operations:
+    dependencies:
       '@reeve/access':
         specifier: workspace:*
         version: link:../access
@@ -1052,12 +1469,18 @@ importers:
       '@reeve/configuration':
         specifier: workspace:*
         version: link:../../coordination/configuration
-      '@reeve/run-log':
+      '@reeve/fleets':
         specifier: workspace:*
-        version: link:../run-log
-      '@reeve/sdk':
+        version: link:../fleets
+      '@reeve/schedules':
         specifier: workspace:*
-        version: link:../sdk
+        version: link:../schedules
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../sdk-core
+      '@reeve/task-index':
+        specifier: workspace:*
+        version: link:../task-index
       '@reeve/task-store':
         specifier: workspace:*
         version: link:../task-store
@@ -1067,15 +1490,6 @@ importers:
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
-
-  packages/scheduling/fleets:
-    dependencies:
-      '@reeve/base':
-        specifier: workspace:*
-        version: link:../../foundation/base
-      '@reeve/tasks':
-        specifier: workspace:*
-        version: link:../tasks
       zod:
         specifier: 4.7.4
         version: 4.7.4
@@ -1121,6 +1535,52 @@ importers:
 
   packages/scheduling/sdk:
     dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../access
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../coordination/client
+      '@reeve/operations':
+        specifier: workspace:*
+        version: link:../operations
+      '@reeve/run-log':
+        specifier: workspace:*
+        version: link:../run-log
+      '@reeve/schedules':
+        specifier: workspace:*
+        version: link:../schedules
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../sdk-core
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
+    devDependencies:
+      '@reeve/server':
+        specifier: workspace:*
+        version: link:../../coordination/server
+      '@reeve/task-index':
+        specifier: workspace:*
+        version: link:../task-index
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../testing/testkit
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
+
+  packages/scheduling/sdk-core:
+    dependencies:
       '@noble/hashes':
         specifier: 2.5.1
         version: 2.5.1
@@ -1148,9 +1608,6 @@ importers:
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler
-      '@reeve/schedules':
-        specifier: workspace:*
-        version: link:../schedules
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../task-index
@@ -1167,9 +1624,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
     devDependencies:
-      '@reeve/server':
-        specifier: workspace:*
-        version: link:../../coordination/server
       '@reeve/testkit':
         specifier: workspace:*
         version: link:../../testing/testkit
@@ -1306,6 +1760,9 @@ importers:
       '@reeve/master':
         specifier: workspace:*
         version: link:../apps/master
+      '@reeve/operations':
+        specifier: workspace:*
+        version: link:../packages/scheduling/operations
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../packages/coordination/recipes
@@ -1318,6 +1775,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../packages/scheduling/sdk
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../packages/scheduling/sdk-core
       '@reeve/simulator':
         specifier: workspace:*
         version: link:../packages/testing/simulator

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chunk } from '@reeve/base';
 import { formatSchema } from '@reeve/relay/schema';
-import { outboxRow } from '@reeve/sdk/outbox';
+import { outboxRow } from '@reeve/sdk-core/outbox';
 import pg from 'pg';
 import { CHECKOUT, loadBundle } from './bundle.ts';
 import { parseCount } from './flags.ts';

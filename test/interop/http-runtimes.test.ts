@@ -2,7 +2,7 @@ import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { connect, type FollowedEvent, openTask } from '@reeve/sdk/http';
+import { connect, type FollowedEvent, openTask } from '@reeve/sdk-core/http';
 import { accepts, freePort, startProcess, temporaryDirectory } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../e2e/browser.ts';
 import { startConsole } from '../e2e/console-stage.ts';

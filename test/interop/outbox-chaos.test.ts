@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, jest, test } from '@jest/globals';
 import { runWorker } from '@reeve/library';
-import { outboxRow, type RowOptions } from '@reeve/sdk/outbox';
+import { outboxRow, type RowOptions } from '@reeve/sdk-core/outbox';
 import { atTestEnd, eventually, eventuallyPasses, seededRandom, TEST_SEED, TestProcess } from '@reeve/testkit';
 import { run } from '../e2e/backup/site.ts';
 import { reeve as command } from '../e2e/fleet.ts';

@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { runWorker } from '@reeve/library';
-import { outboxRow } from '@reeve/sdk/outbox';
+import { outboxRow } from '@reeve/sdk-core/outbox';
 import { atTestEnd } from '@reeve/testkit';
 import { describeWith } from './foreign-cases.ts';
 import { Database, PASSWORD, startServer } from './outbox-stage.ts';

@@ -1,5 +1,5 @@
-import { descend, type KeySchema, listKeys } from '../../apps/cli/src/serve/config/problems.ts';
-import { createJsonSchema } from '../../apps/cli/src/serve/config/schema.ts';
+import { descend, type KeySchema, listKeys } from '../../apps/serve/src/config/problems.ts';
+import { createJsonSchema } from '../../apps/serve/src/config/schema.ts';
 import { codeList, page, pageHeader, table } from './markdown.ts';
 
 const INTRODUCTION = `The configuration file of [\`reeve serve\`](../operations/serve.md) is YAML or JSON. Every key is optional. For completion in an editor, point it
@@ -27,7 +27,7 @@ export function serveReference(): string {
   const listInner = (schema: KeySchema) => Object.entries({ ...listKeys(descend(schema, 0)), ...listKeys(schema) });
   const isSection = ([, schema]: readonly [string, KeySchema]) => !schema.title && listInner(schema).length > 0;
   return page(
-    pageHeader('Server configuration file', 'apps/cli/src/serve/config/schema.ts'),
+    pageHeader('Server configuration file', 'apps/serve/src/config/schema.ts'),
     INTRODUCTION,
     formatKeys(keys.filter((entry) => !isSection(entry))),
     ...keys

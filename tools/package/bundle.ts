@@ -171,7 +171,7 @@ function checkStatic(name: string): void {
   if (!readFileSync(`${OUT}/${name}.js`, 'utf8').includes('__esm(')) return;
   throw new PackageError(
     `${name} initializes modules lazily, and the bundler may have dropped an initialization. Import only entry points ` +
-      'that reach no import(), such as @reeve/execution/attempt.',
+      'that reach no import(), such as @reeve/attempts/attempt.',
   );
 }
 

@@ -19,8 +19,8 @@ export const LIBRARY = {
 
 /** The entry points that run without Node. Each is one file, and its types need no `@types/node`. */
 export const PORTABLE: Readonly<Record<string, string>> = {
-  http: 'packages/scheduling/sdk/src/http.ts',
-  outbox: 'packages/scheduling/sdk/src/outbox.ts',
+  http: 'packages/scheduling/sdk-core/src/http.ts',
+  outbox: 'packages/scheduling/sdk-core/src/outbox.ts',
   react: 'apps/library/src/react.ts',
   ai: 'apps/library/src/ai.ts',
 };
@@ -30,7 +30,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   cli: 'apps/cli/src/main.ts',
   'crash-watcher': 'apps/cli/src/crash-watcher.ts',
   'test-server': 'apps/library/src/testing/test-server.ts',
-  'demo-handlers': 'apps/cli/src/demo/handlers.ts',
+  'demo-handlers': 'apps/demo/src/handlers.ts',
 };
 
 /** The runner processes. Stack frames in their directory are trimmed from the errors of tasks. */

@@ -10,7 +10,7 @@ const FOLDERS = ['packages/foundation', 'packages/coordination', 'packages/sched
 export const PROJECT = join(OUT, 'tsconfig.json');
 
 /**
- * Maps each workspace export, such as `@reeve/sdk/handlers`, to its source. An install from git has no workspace links.
+ * Maps each workspace export, such as `@reeve/sdk-core/handlers`, to its source. An install from git has no workspace links.
  */
 export function workspaceSources(): Readonly<Record<string, string>> {
   const found = FOLDERS.flatMap((folder) => readdirSync(join(ROOT, folder)).map((name) => `${folder}/${name}`))

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline';
 import { expireSession, type ProcessResources } from '@reeve/agent/expire-session';
 import { identifyProcess, isAlive } from '@reeve/agent/process-identity';
 import { sleep } from '@reeve/base/timers';
-import { clientTls } from './input/tls-files.ts';
+import { clientTls } from '@reeve/command/input/tls-files';
 import type { Watched } from './processes/crash-watch.ts';
 
 /**

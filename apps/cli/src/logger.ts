@@ -1,7 +1,7 @@
 import { withoutPasswords } from '@reeve/base';
 import type { Logger } from 'pino';
-import { chooseLogFormat } from './output/log-line.ts';
-import type { LogLevel } from './settings.ts';
+import { chooseLogFormat } from '@reeve/command/output/log-line';
+import type { LogLevel } from '@reeve/command/settings';
 
 const STDERR = 2;
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { exitWhenFlushed } from './processes/exit-when-flushed.ts';
 import { redactSecrets } from './processes/redact-secrets.ts';
-import { stopSignal } from './processes/stop-signal.ts';
+import { stopSignal } from '@reeve/command/processes/stop-signal';
 
 redactSecrets();
 const stop = stopSignal();

@@ -3,18 +3,18 @@ import { requirePosix } from '@reeve/base/platform';
 import { type Command, CommanderError } from 'commander';
 import { AUDITED_COMMANDS } from './audit/audited-commands.ts';
 import { buildProgram } from './build-program.ts';
-import { addChrootHint } from './chroot.ts';
-import { type CliError, interrupted, usageError } from './cli-error.ts';
+import { addChrootHint } from '@reeve/command/chroot';
+import { type CliError, interrupted, usageError } from '@reeve/command/cli-error';
 import type { Act, Work } from './commands/action.ts';
 import { COMPLETE } from './completion/scripts.ts';
-import { createContext } from './context.ts';
-import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
-import { requireLocalDirectories } from './input/local-path.ts';
+import { createContext } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { requireLocalDirectories } from '@reeve/command/input/local-path';
 import { findOwnOptions } from './misplaced-options.ts';
-import { colorsFor } from './output/colors.ts';
-import { plainText, terminalJson, terminalText } from './output/terminal-text.ts';
-import { isSupervised, sendToParent } from './processes/parent.ts';
-import { errorDetails, formatReport, toReport } from './report-error.ts';
+import { colorsFor } from '@reeve/command/output/colors';
+import { plainText, terminalJson, terminalText } from '@reeve/command/output/terminal-text';
+import { isSupervised, sendToParent } from '@reeve/command/processes/parent';
+import { errorDetails, formatReport, toReport } from '@reeve/command/report-error';
 import { addRoleHint } from './role-hint.ts';
 
 /** The commands that run a server or supervise processes. Their subcommands are clients, except those listed. */

@@ -1,8 +1,8 @@
 import type { Refused } from '@reeve/access';
 import { codeOf } from '@reeve/base';
-import { CliError } from './cli-error.ts';
-import type { Context } from './context.ts';
-import { EXIT_CODES } from './exit-codes.ts';
+import { CliError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
 
 /** The role that each of these commands needs. The viewer role would allow connecting but nothing else. */
 const ROLES_OF_COMMANDS: Readonly<Record<string, string>> = {

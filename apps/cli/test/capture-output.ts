@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
-import { colorsFor } from '../src/output/colors.ts';
-import { Output } from '../src/output/output.ts';
+import { colorsFor } from '@reeve/command/output/colors';
+import { Output } from '@reeve/command/output/output';
 
 /** An output whose streams are pipes. `written` collects their text. */
 export function captureOutput(format: Output['format'] = 'text') {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { showComparison } from '../src/commands/coordinator/compare-action.ts';
-import type { Context } from '../src/context.ts';
+import type { Context } from '@reeve/command/context';
 
 test('coordinator compare refuses a leader of Apache ZooKeeper without sending it an unknown word', async () => {
   const words: string[] = [];

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { parseSignIn, type RawSignIn } from '../src/commands/cluster/console-sign-in.ts';
-import { issuerUrl, readClientSecret } from '../src/input/sign-in.ts';
-import { loadConfig } from '../src/serve/config/load-config.ts';
-import { buildEnvironment } from '../src/serve/environment.ts';
-import { planClients } from '../src/serve/plan-components.ts';
-import { resolveSettings } from '../src/settings.ts';
+import { issuerUrl, readClientSecret } from '@reeve/command/input/sign-in';
+import { loadConfig } from '@reeve/serve/config/load-config';
+import { buildEnvironment } from '@reeve/serve/environment';
+import { planClients } from '@reeve/serve/plan-components';
+import { resolveSettings } from '@reeve/command/settings';
 
 const PROXY = { behindProxy: ['10.0.0.5'] };
 const LOGIN = { ...PROXY, userHeader: 'Remote-User' };

@@ -1,11 +1,11 @@
 import { expect, jest, test } from '@jest/globals';
 import { MembershipReader } from '@reeve/sdk/following';
 import { HistoryStore } from '@reeve/task-store';
-import type { Context } from '../src/context.ts';
-import { resolveSettings } from '../src/settings.ts';
+import type { Context } from '@reeve/command/context';
+import { resolveSettings } from '@reeve/command/settings';
 import { captureOutput } from './capture-output.ts';
 
-jest.unstable_mockModule('../src/context.ts', () => ({
+jest.unstable_mockModule('@reeve/command/context', () => ({
   withClient: (_: Context, work: (client: object) => unknown) => work({}),
 }));
 const { showHistoryStatus } = await import('../src/commands/cluster/history-status.ts');

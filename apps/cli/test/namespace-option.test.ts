@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { buildProgram } from '../src/build-program.ts';
-import { type RawSettings, resolveSettings } from '../src/settings.ts';
+import { type RawSettings, resolveSettings } from '@reeve/command/settings';
 
 /** Resolves the settings of a command line. */
 async function settingsBy(line: string, env: Readonly<Record<string, string>> = {}) {

@@ -3,15 +3,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
-import { readClusterDirectory, writeClusterDirectory } from '../src/cluster/cluster-directory.ts';
-import { type ClusterFiles, clusterFiles, editFiles } from '../src/cluster/cluster-files.ts';
-import { Deployment } from '../src/cluster/hosts/deployment.ts';
-import { finishRotation, rotateAuthority, rotatePasswords } from '../src/cluster/rotate-secrets.ts';
-import { translateUnits } from '../src/cluster/separate-units.ts';
-import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '../src/cluster/serve-files.ts';
-import { updateCluster, writeUpdate } from '../src/cluster/update-cluster.ts';
+import { readClusterDirectory, writeClusterDirectory } from '@reeve/hosts/cluster-directory';
+import { type ClusterFiles, clusterFiles, editFiles } from '@reeve/hosts/cluster-files';
+import { Deployment } from '@reeve/hosts/deploy/deployment';
+import { finishRotation, rotateAuthority, rotatePasswords } from '@reeve/hosts/rotate-secrets';
+import { translateUnits } from '@reeve/hosts/separate-units';
+import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '@reeve/hosts/serve-files';
+import { updateCluster, writeUpdate } from '@reeve/hosts/update-cluster';
 import { findPlaces } from '../src/commands/backup/restore-places.ts';
-import { readServeConfig } from '../src/serve/config/read-config.ts';
+import { readServeConfig } from '@reeve/serve/config/read-config';
 
 jest.setTimeout(60_000);
 

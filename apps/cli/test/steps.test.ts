@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import type { Colors } from '../src/output/colors.ts';
+import type { Colors } from '@reeve/command/output/colors';
 import { renderSteps } from '../src/output/steps.ts';
 
 const colors = new Proxy({}, { get: () => String }) as Colors;

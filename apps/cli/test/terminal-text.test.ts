@@ -1,10 +1,10 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { colorsFor } from '../src/output/colors.ts';
+import { colorsFor } from '@reeve/command/output/colors';
 import { LogPrinter } from '../src/output/log-printer.ts';
-import { Output } from '../src/output/output.ts';
-import { plainText, terminalJson } from '../src/output/terminal-text.ts';
+import { Output } from '@reeve/command/output/output';
+import { plainText, terminalJson } from '@reeve/command/output/terminal-text';
 
 const CONTROL = /(?![\n\t])\p{Cc}/u;
 const colors = colorsFor({ isTTY: true, env: {} });

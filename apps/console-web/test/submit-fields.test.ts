@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { openApi } from '@reeve/console/openapi';
-import { OPTION_ALIASES, TASK_OPTIONS } from '@reeve/sdk/options';
+import { OPTION_ALIASES, TASK_OPTIONS } from '@reeve/sdk-core/options/task-options';
 import { parseJson } from '../src/data/parse-json.ts';
 import { type FieldSchema, listOptionFields, type OptionField, parseOption } from '../src/data/submit-fields.ts';
 

@@ -1,5 +1,5 @@
 /** `reeve/handlers`: the API for handler modules. It does not import the client, so runner processes start fast. */
-export type * from '@reeve/sdk/handlers';
+export type * from '@reeve/sdk-core/handlers';
 export {
   batchHandler,
   DoNotRetry,
@@ -9,4 +9,4 @@ export {
   handler,
   RetryAfter,
   StepFailedError,
-} from '@reeve/sdk/handlers';
+} from '@reeve/sdk-core/handlers';

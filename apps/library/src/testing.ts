@@ -5,7 +5,7 @@ export type {
   ReleaseGroupKind,
   ReleaseReport,
   ReleaseSeverity,
-} from '@reeve/execution/release-report';
+} from '@reeve/durable/release-check/release-report';
 export { type CheckReleaseOptions, checkRelease } from './testing/check-release.ts';
 export type { EmittedEvent, SubmittedChild } from './testing/child-answers.ts';
 export type {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import type { RunContext } from '@reeve/sdk/handlers';
+import type { RunContext } from '@reeve/sdk-core/handlers';
 import { atTestEnd } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { startReeve } from '../src/testing/start-reeve.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
-import { type CheckedTask, type ChildState, toRecordedCalls } from '@reeve/execution/release-check';
+import { type CheckedTask, type ChildState, toRecordedCalls } from '@reeve/durable/release-check';
 import { WorkerHooks } from '@reeve/execution/runtime';
-import { TaskChecker } from '@reeve/execution/task-checker';
+import { TaskChecker } from '@reeve/durable/release-check/task-checker';
 import {
   type DurableHandlerContext,
   defineWorker,

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { durableHandler, RetryAfter, type StepOptions } from '@reeve/sdk/handlers';
+import { durableHandler, RetryAfter, type StepOptions } from '@reeve/sdk-core/handlers';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { runWorker } from '../src/index.ts';
 import { runHandler } from '../src/testing/run-handler.ts';

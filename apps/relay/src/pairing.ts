@@ -2,7 +2,7 @@
  * Receipts protect a table only from the relays of one outbox, and an outbox's receipts mean nothing in another table. So each
  * side stores the ids of both, and a relay refuses any other pair.
  */
-import { quoteValue } from '@reeve/sdk/relaying';
+import { quoteValue } from '@reeve/sdk-core/relaying';
 import type { OutboxRecord } from '@reeve/tasks';
 import { OutboxError } from './outbox-error.ts';
 import type { Owner } from './outbox-table.ts';

@@ -16,7 +16,7 @@ import {
   suggestOption,
   taskIdOf,
   WORK_FIELDS,
-} from '@reeve/sdk/relaying';
+} from '@reeve/sdk-core/relaying';
 import {
   classifyWork,
   isSerialKey,

@@ -2,7 +2,7 @@ import { openAt } from '@reeve/access';
 import { type Backoff, backoffMs, codeOf, deferred, type Logger, silent } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, connect as openSession, type TransactionPart } from '@reeve/client';
-import { resolveSecurity, resolveTarget, translateError } from '@reeve/sdk/connecting';
+import { resolveSecurity, resolveTarget, translateError } from '@reeve/sdk-core/connecting';
 import { NamespaceStore, TaskStoreError, toWriteLimit } from '@reeve/task-store';
 import { encodeOutboxZnode, Layout, namespaceAt, type OutboxReport, toOutboxPaths } from '@reeve/tasks';
 import { awaitElection, createOutbox, readEpoch, takeTable } from './election.ts';

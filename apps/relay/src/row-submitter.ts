@@ -8,7 +8,7 @@ import {
   SubmittedTask,
   Submitter,
   toReceiptPath,
-} from '@reeve/sdk/relaying';
+} from '@reeve/sdk-core/relaying';
 import { existAll, readOutboxJoins } from '@reeve/task-store';
 import { isSerialKey, type Layout, type TaskId } from '@reeve/tasks';
 import type { FencedWriter } from './fenced-writer.ts';

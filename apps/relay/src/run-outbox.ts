@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { silent, withoutPasswords } from '@reeve/base';
-import { quoteValue, requireKnownOptions } from '@reeve/sdk/relaying';
+import { quoteValue, requireKnownOptions } from '@reeve/sdk-core/relaying';
 import { isNamespaceName, NAMESPACE_NAME_RULE } from '@reeve/tasks';
 import { OutboxError } from './outbox-error.ts';
 import { startRelay } from './relay.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { handler, newTaskId } from '@reeve/sdk';
-import { outboxRow, signalRow } from '@reeve/sdk/outbox';
+import { outboxRow, signalRow } from '@reeve/sdk-core/outbox';
 import { describeError } from '../src/page.ts';
 import { parseRow, type TaskRow } from '../src/parse-row.ts';
 import { parseMysqlUrl } from '../src/sql/mysql-url.ts';

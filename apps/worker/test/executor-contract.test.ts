@@ -12,8 +12,8 @@ import {
   type PoolEvents,
   type StartAnswer,
 } from '@reeve/execution';
-import { handlersOf } from '@reeve/sdk/handlers';
-import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import { handlersOf } from '@reeve/sdk-core/handlers';
+import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import { FamilyRecord, type TaskId, type Work } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { createProcessPool } from '../src/executors/process-pool.ts';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { AttemptRequests, AttemptSpec } from '@reeve/execution';
-import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import type { TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';

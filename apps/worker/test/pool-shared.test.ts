@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
-import { NodeCipher } from '@reeve/sdk/encryption';
+import { NodeCipher } from '@reeve/sdk-core/encryption';
 import { PoolHarness } from './pool-harness.ts';
 
 const harness = new PoolHarness({ slots: 200, modules: ['shared.mjs'], processes: 'shared' });

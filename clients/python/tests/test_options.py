@@ -48,7 +48,7 @@ def test_to_ms_refuses_anything_else(duration: object) -> None:
 
 
 def test_every_task_option_of_the_typescript_sdk_exists() -> None:
-    source = (ROOT / "packages/scheduling/sdk/src/options/option-names.ts").read_text()
+    source = (ROOT / "packages/scheduling/sdk-core/src/options/option-names.ts").read_text()
     canonical = {re.sub("M[sb]$", "", name).replace("repeat", "once") for name in re.findall(r"(\w+): 0,", source)}
     assert {to_camel_case(name) for name in TASK_OPTIONS} == canonical
 

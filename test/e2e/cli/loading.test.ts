@@ -9,8 +9,8 @@ import { reeve } from '../fleet.ts';
 const noteLoaded = fileURLToPath(new URL('../fixtures/note-loaded.mjs', import.meta.url));
 /** Small files that the command definitions need. They import nothing else from their packages at run time. */
 const STANDALONE = [
-  'packages/scheduling/sdk/src/options/option-names.ts',
-  'packages/scheduling/sdk/src/options/task-options.ts',
+  'packages/scheduling/sdk-core/src/options/option-names.ts',
+  'packages/scheduling/sdk-core/src/options/task-options.ts',
   'packages/coordination/client/src/retry-start.ts',
   'packages/coordination/client/src/tls.ts',
 ];
@@ -34,7 +34,7 @@ test('--help loads the command definitions, but no client, server or schema libr
   const { code, packages } = await runAndListPackages(['--help']);
   expect(code).toBe(0);
   expect(packages).toContain('commander');
-  const large = ['client', 'server', 'sdk', 'recipes', 'configuration', 'discovery', 'zod', 'pino', 'fastify', 'yaml'];
+  const large = [...['client', 'server', 'sdk', 'sdk-core', 'operations', 'recipes', 'configuration', 'discovery'], ...['zod', 'pino', 'fastify', 'yaml']];
   expect(packages.filter((name) => large.includes(name))).toEqual([]);
 });
 

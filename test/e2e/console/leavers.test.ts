@@ -8,7 +8,7 @@ import { People } from '@reeve/console/people';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventuallyPasses, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import type { Browser, Page } from 'playwright-core';
-import { setUpCluster } from '../../../apps/cli/src/serve/set-up-cluster.ts';
+import { setUpCluster } from '../../../apps/serve/src/set-up-cluster.ts';
 import { startCoordinator } from '../../../apps/history/test/cluster.ts';
 import { browserPath, startBrowser } from '../browser.ts';
 import { type Asking, enter, startConsole, type TestConsole } from '../console-stage.ts';

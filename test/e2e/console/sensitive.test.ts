@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { handler, type ShareableTaskHandle } from '@reeve/sdk';
-import { connect as connectHttp } from '@reeve/sdk/http';
+import { connect as connectHttp } from '@reeve/sdk-core/http';
 import { MASK } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, jest, test } from '@jest/globals';
 import { connect } from '@reeve/sdk';
 import { atTestEnd, eventually, freePort, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
-import { type Certificate, createAuthority, issueCertificate } from '../../../apps/cli/src/cluster/certificates.ts';
+import { type Certificate, createAuthority, issueCertificate } from '../../../apps/hosts/src/certificates.ts';
 import { describeWith } from '../../interop/foreign-cases.ts';
 import { POSTGRES, startPostgres } from '../../interop/postgres.ts';
 import { reeve as command } from '../fleet.ts';

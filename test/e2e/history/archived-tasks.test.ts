@@ -5,7 +5,7 @@ import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type TaskId, type TaskPage } from '@reeve/sdk';
 import { changeTasks } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
-import { connect as connectHttp } from '@reeve/sdk/http';
+import { connect as connectHttp } from '@reeve/sdk-core/http';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually, eventuallyPasses, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { TaskReader } from '../../../apps/console/src/cache/task-reader.ts';

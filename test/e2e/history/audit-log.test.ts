@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { eachLimited } from '@reeve/base';
 import type { AuditLog } from '@reeve/console/answers';
 import { connect } from '@reeve/sdk';
-import { queryAuditArchive } from '@reeve/sdk/audit';
+import { queryAuditArchive } from '@reeve/operations/audit';
 import { getSession } from '@reeve/sdk/following';
 import { atTestEnd } from '@reeve/testkit';
 import { startConsole } from '../console-stage.ts';

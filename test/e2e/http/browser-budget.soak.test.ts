@@ -2,7 +2,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { connect as connectSdk } from '@reeve/sdk';
-import { connect } from '@reeve/sdk/http';
+import { connect } from '@reeve/sdk-core/http';
 import { atTestEnd, eventuallyPasses, startProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve as command } from '../fleet.ts';
 import { programKey } from '../program-key.ts';

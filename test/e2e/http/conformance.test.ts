@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { connect, type FollowedEvent, type HttpReeve, newTaskId, openTask } from '@reeve/sdk/http';
+import { connect, type FollowedEvent, type HttpReeve, newTaskId, openTask } from '@reeve/sdk-core/http';
 import { describeExactly } from '@reeve/testkit/values';
 import {
   add,

@@ -4,7 +4,7 @@ import { AccessStore } from '@reeve/access';
 import { startReeve } from '@reeve/library/testing';
 import { connect as connectSdk } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { connect, type FollowedEvent, newTaskId, openTask, type TokenOptions } from '@reeve/sdk/http';
+import { connect, type FollowedEvent, newTaskId, openTask, type TokenOptions } from '@reeve/sdk-core/http';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import { apiDocument } from '../console/openapi-check.ts';
 import { startConsole } from '../console-stage.ts';

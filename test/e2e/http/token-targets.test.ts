@@ -4,7 +4,7 @@ import { runWorker } from '@reeve/library/worker';
 import { ensurePath } from '@reeve/recipes';
 import { durableHandler, type OpenWait, ReeveError, type TaskHandle } from '@reeve/sdk';
 import { getSession, type SubmittedTask } from '@reeve/sdk/following';
-import { connect, type FollowedEvent, newTaskId, openTask } from '@reeve/sdk/http';
+import { connect, type FollowedEvent, newTaskId, openTask } from '@reeve/sdk-core/http';
 import { TaskChangesStore } from '@reeve/task-store';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { CHAT_TEXT, chat, type HttpStage, hasWait, readUntil, startHttpStage, toText } from './http-stage.ts';

@@ -13,7 +13,7 @@ import {
 } from '@reeve/library';
 import { runHandler, startReeve } from '@reeve/library/testing';
 import { getSession } from '@reeve/sdk/following';
-import { connect as connectHttp } from '@reeve/sdk/http';
+import { connect as connectHttp } from '@reeve/sdk-core/http';
 import { EventStore } from '@reeve/task-store';
 import { buckets, decodeUnique, SUBSCRIBERS_MAX } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';

@@ -3,7 +3,7 @@ import { context, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { InMemorySpanExporter, type ReadableSpan, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
-import type { RunContext } from '@reeve/sdk/handlers';
+import type { RunContext } from '@reeve/sdk-core/handlers';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
 

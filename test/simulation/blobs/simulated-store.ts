@@ -9,7 +9,7 @@ import { collect } from '../../../apps/history/src/blobs/blob-content.ts';
 import type { BlobEntry } from '../../../apps/history/src/blobs/blob-fate.ts';
 import { type BlobContext, BlobService, toResponse } from '../../../apps/history/src/blobs/blob-service.ts';
 import { HistoryError } from '../../../apps/history/src/history-error.ts';
-import { HistoryClient } from '../../../packages/scheduling/sdk/src/history/history-client.ts';
+import { HistoryClient } from '../../../packages/scheduling/sdk-core/src/history/history-client.ts';
 import { BlobTransport } from '../../../packages/scheduling/task-store/src/blobs/blob-transport.ts';
 import { actionsOn } from '../action.ts';
 import { requireProcess, type SimProcess } from '../runtime/process.ts';

@@ -1,8 +1,8 @@
 import { sleep } from '@reeve/base/timers';
 import { newTaskId } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
-import { durableHandler, event, handler } from '@reeve/sdk/handlers';
-import { eventRow } from '@reeve/sdk/outbox';
+import { durableHandler, event, handler } from '@reeve/sdk-core/handlers';
+import { eventRow } from '@reeve/sdk-core/outbox';
 import { EventStore } from '@reeve/task-store';
 import { actionsOn } from '../action.ts';
 import type { Client } from '../workloads/client.ts';

@@ -1,7 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import { newTaskId } from '@reeve/sdk';
-import { durableHandler } from '@reeve/sdk/handlers';
-import { type OutboxRow, outboxRow, type RowOptions, signalRow } from '@reeve/sdk/outbox';
+import { durableHandler } from '@reeve/sdk-core/handlers';
+import { type OutboxRow, outboxRow, type RowOptions, signalRow } from '@reeve/sdk-core/outbox';
 import { BACKLOGS } from '@reeve/tasks';
 import { actionsOn } from '../action.ts';
 import { LIMITS } from '../settings.ts';

@@ -1,6 +1,6 @@
 import type { RunContext } from '@reeve/sdk';
 // Through '@reeve/sdk', esbuild would initialize this module only when a worker loads it lazily.
-import { durableHandler, handler } from '@reeve/sdk/handlers';
+import { durableHandler, handler } from '@reeve/sdk-core/handlers';
 import { FALLBACK_HANDLER, NOTICE_HANDLER } from '@reeve/tasks';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';

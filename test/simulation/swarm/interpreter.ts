@@ -1,7 +1,7 @@
 import { codeOf, unreachable } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { newTaskId, type RunContext, type TaskHandle, type TaskId } from '@reeve/sdk';
-import type { DurableHandlerContext, StepContext, UndoContext } from '@reeve/sdk/handlers';
+import type { DurableHandlerContext, StepContext, UndoContext } from '@reeve/sdk-core/handlers';
 import { RUN_END_ENTRY, toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import { isAuthorOf, type Run, readJob } from '../checkers/task.ts';
 import type { Moment } from '../history.ts';

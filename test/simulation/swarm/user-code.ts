@@ -1,7 +1,7 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { ReeveError } from '@reeve/sdk';
-import { DoNotRetry, RetryAfter, type StepContext, StepFailedError } from '@reeve/sdk/handlers';
+import { DoNotRetry, RetryAfter, type StepContext, StepFailedError } from '@reeve/sdk-core/handlers';
 import type { Recorder } from '../recorder.ts';
 import { LIMITS } from '../settings.ts';
 import { SimulationError } from '../simulation-error.ts';

@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { type BatchContext, batchHandler, DoNotRetry } from '@reeve/sdk/handlers';
+import { type BatchContext, batchHandler, DoNotRetry } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
 import type { BulkCall, Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';

@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { type DurableHandlerContext, durableHandler } from '@reeve/sdk/handlers';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk-core/handlers';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
 import { type Checkout, type CheckoutPass, REPAIR_STEPS, type RepairEffect } from './deployment-records.ts';

@@ -1,6 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { RunContext } from '@reeve/sdk';
-import { durableHandler } from '@reeve/sdk/handlers';
+import { durableHandler } from '@reeve/sdk-core/handlers';
 import type { Attempt, Payload } from '../history.ts';
 import type { Recorder } from '../recorder.ts';
 import type { SimProcess } from '../runtime/process.ts';

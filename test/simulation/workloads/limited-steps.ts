@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { durableHandler, RetryAfter, type StepContext } from '@reeve/sdk/handlers';
+import { durableHandler, RetryAfter, type StepContext } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
 import type { StepTry } from '../checkers/step-limits.ts';
 import type { Recorder } from '../recorder.ts';

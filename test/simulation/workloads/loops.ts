@@ -1,7 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { newTaskId, type ShareableTaskHandle } from '@reeve/sdk';
-import { durableHandler } from '@reeve/sdk/handlers';
+import { durableHandler } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
 import type { Conversation, Loop } from '../checkers/loops.ts';
 import type { Recorder } from '../recorder.ts';

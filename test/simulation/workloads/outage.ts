@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { DoNotRetry, durableHandler, handler } from '@reeve/sdk/handlers';
+import { DoNotRetry, durableHandler, handler } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
 import type { Outage } from '../checkers/breakers.ts';
 import type { StepTry } from '../checkers/step-limits.ts';

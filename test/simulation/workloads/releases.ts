@@ -1,6 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { RunContext } from '@reeve/sdk';
-import { type DurableHandlerContext, durableHandler } from '@reeve/sdk/handlers';
+import { type DurableHandlerContext, durableHandler } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';

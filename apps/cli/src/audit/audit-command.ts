@@ -5,10 +5,10 @@ import { type AuditEvent, toOutcome } from '@reeve/tasks/audit';
 import type { Command } from 'commander';
 import type { Work } from '../commands/action.ts';
 import { FILTER_OPTIONS } from '../commands/tasks/filter-options.ts';
-import { type Context, type ReportedChange, withClient, withoutNamespace } from '../context.ts';
-import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { localIdentity } from '../input/local-identity.ts';
-import { toReport } from '../report-error.ts';
+import { type Context, type ReportedChange, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { toReport } from '@reeve/command/report-error';
 import type { AuditedCommand } from './audited-commands.ts';
 
 interface Invocation {

@@ -1,6 +1,6 @@
-import type { Context } from '../context.ts';
-import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { formatReport, toReport } from '../report-error.ts';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { formatReport, toReport } from '@reeve/command/report-error';
 import { addRoleHint } from '../role-hint.ts';
 
 /** The result of one change, as a JSON value and as a line of text. */

@@ -1,4 +1,4 @@
-import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { bashReplies, readBashLine } from './bash-line.ts';
 import { findCompletions } from './candidates.ts';
 import type { Candidate } from './cursor.ts';

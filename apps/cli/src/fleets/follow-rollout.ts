@@ -1,9 +1,9 @@
 import { sleep } from '@reeve/base/timers';
 import { awaitsCheck, type FleetProgress, findRevision, latestRevision, rolloutProgress } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
-import { interrupted } from '../cli-error.ts';
-import type { Context } from '../context.ts';
-import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
+import { interrupted } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { describeUnjudged, describeWatch } from './describe-watch.ts';
 
 const POLL_MS = 500;

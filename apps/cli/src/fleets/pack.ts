@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { ReleaseCheck } from '@reeve/agent/unpack';
 import { CodedError, formatNames, messageOf } from '@reeve/base';
 import { create, list, type ReadEntry } from 'tar';
-import { refusal, usageError } from '../cli-error.ts';
+import { refusal, usageError } from '@reeve/command/cli-error';
 import { parseRequirements, type ReleaseRequirements } from './release-dependencies.ts';
 import { findLikelySecrets, IGNORE_FILE, listReleaseFiles } from './release-files.ts';
 

@@ -1,5 +1,5 @@
 import type { Acl } from '@reeve/client';
-import { quote, usageError } from '../cli-error.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
 
 const LETTERS = 'rwcda';
 const ENTRY = /^([^:]+):(.*):([rwcda]+)$/;

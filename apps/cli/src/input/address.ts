@@ -1,5 +1,5 @@
-import { quote, usageError } from '../cli-error.ts';
-import { optionValue } from './option-value.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { optionValue } from '@reeve/command/input/option-value';
 
 /** A host name or IP address, and a TCP port. */
 export interface Address {

@@ -1,5 +1,5 @@
 import { formatDuration } from '@reeve/base';
-import { OPTION_ALIASES } from '@reeve/sdk/options';
+import { OPTION_ALIASES } from '@reeve/sdk-core/options/task-options';
 
 /** The duration fields of a task whose name does not state a unit. */
 export const TASK_DURATIONS = [

@@ -1,8 +1,8 @@
 import { readJson } from '@reeve/base';
 import type { TaskRequest } from '@reeve/sdk';
-import { CliError } from '../cli-error.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
-import { readTask } from './task-object.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { readTask } from '@reeve/command/input/task-object';
 
 /** The location of a line, for error messages. */
 export interface LineLocation {

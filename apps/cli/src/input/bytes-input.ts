@@ -1,8 +1,8 @@
 import { addAbortSignal, type Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { messageOf } from '@reeve/base';
-import { interrupted, usageError } from '../cli-error.ts';
-import { contents } from './contents.ts';
+import { interrupted, usageError } from '@reeve/command/cli-error';
+import { contents } from '@reeve/command/input/contents';
 
 /**
  * Reads a data argument: literal text, `@file`, or `-` for standard input.

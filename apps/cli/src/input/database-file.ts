@@ -1,6 +1,6 @@
 import { decodeText, messageOf } from '@reeve/base';
-import { usageError } from '../cli-error.ts';
-import { contentsSync } from './contents.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { contentsSync } from '@reeve/command/input/contents';
 
 /** Reads the file of `--database-file`. */
 export function readUrlFile(file: string): string {

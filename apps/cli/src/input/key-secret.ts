@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { codeOf, messageOf } from '@reeve/base';
-import { usageError } from '../cli-error.ts';
+import { usageError } from '@reeve/command/cli-error';
 
 const SECRET_BYTES = 32;
 

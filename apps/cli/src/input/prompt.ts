@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 import { codeOf } from '@reeve/base';
-import { interrupted } from '../cli-error.ts';
+import { interrupted } from '@reeve/command/cli-error';
 
 /** Prompts on the terminal and returns the answer. @throws CliError `interrupted` on Ctrl-C and Ctrl-D */
 export async function prompt(question: string, signal: AbortSignal): Promise<string> {

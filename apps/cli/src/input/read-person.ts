@@ -1,5 +1,5 @@
 import type { Client } from '@reeve/client';
-import { localIdentity } from './local-identity.ts';
+import { localIdentity } from '@reeve/command/input/local-identity';
 
 const PERSONAL_SCHEMES = ['sasl', 'digest', 'x509'];
 

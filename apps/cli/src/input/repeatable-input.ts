@@ -1,8 +1,8 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { messageOf } from '@reeve/base';
-import { interrupted, usageError } from '../cli-error.ts';
-import { inputName, isStandardInput } from './contents.ts';
+import { interrupted, usageError } from '@reeve/command/cli-error';
+import { inputName, isStandardInput } from '@reeve/command/input/contents';
 
 /** Maximum size of piped input, which is buffered in memory. */
 const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;

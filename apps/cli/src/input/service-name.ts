@@ -1,4 +1,4 @@
-import { quote, usageError } from '../cli-error.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
 
 /** The name of a lock, election or other recipe: one path segment. */
 const NAME = /^[^/\s\p{Cc}]+$/u;

@@ -3,14 +3,14 @@ import { isRecord } from '@reeve/base';
 import type { HandlerRequest } from '@reeve/sdk';
 import type { AnyDefinition } from '@reeve/sdk/requests';
 import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
-import { CliError } from '../cli-error.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
-import { inputName, isStandardInput } from './contents.ts';
+import { inputName, isStandardInput } from '@reeve/command/input/contents';
 import { defined } from './defined.ts';
-import { readTask, TASK_FIELDS } from './task-object.ts';
-import { readText } from './text-input.ts';
-import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
+import { readTask, TASK_FIELDS } from '@reeve/command/input/task-object';
+import { readText } from '@reeve/command/input/text-input';
+import { type PathSegment, readYaml, type ScalarKind } from '@reeve/command/input/yaml';
 
 type Mapping = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { usageError } from '../cli-error.ts';
-import { port } from '../input/numbers.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { port } from '@reeve/command/input/numbers';
 
 export interface RawMetrics {
   readonly metricsPort?: number;

@@ -1,6 +1,6 @@
 import type { Registry } from '@prometheus-io/client';
 import type { Logger } from '@reeve/base';
-import { type Health, instructions, type Probe } from '../processes/parent.ts';
+import { type Health, instructions, type Probe } from '@reeve/command/processes/parent';
 import { metricsAddress, type RawMetrics } from './metrics-options.ts';
 
 /** Idle timeout of connections. */

@@ -1,6 +1,6 @@
 import type { InspectItem, PartFacts, TxnFacts, ZnodeFacts } from '@reeve/archive';
 import { formatZxid } from '@reeve/base';
-import type { Output } from './output.ts';
+import type { Output } from '@reeve/command/output/output';
 import { permsText } from './znode.ts';
 
 type Item<K extends InspectItem['kind']> = Extract<InspectItem, { kind: K }>;

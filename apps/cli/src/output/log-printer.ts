@@ -1,5 +1,5 @@
 import { StringDecoder } from 'node:string_decoder';
-import type { Output } from './output.ts';
+import type { Output } from '@reeve/command/output/output';
 
 /** Prints a task log from chunks that can end in the middle of a character or line. */
 export class LogPrinter {

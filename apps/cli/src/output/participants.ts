@@ -1,7 +1,7 @@
 import type { Participant } from '@reeve/recipes';
-import { ago } from './format.ts';
-import type { Output } from './output.ts';
-import { type Column, renderTable } from './table.ts';
+import { ago } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
+import { type Column, renderTable } from '@reeve/command/output/table';
 
 /** A holder or waiter in the `--who --json` output. */
 interface ParticipantRow {

@@ -1,8 +1,8 @@
 import { formatZxid } from '@reeve/base';
 import type { Acl, Stat } from '@reeve/client';
 import { NO_SESSION } from '@reeve/wire';
-import type { Detail } from './details.ts';
-import { count, formatTime } from './format.ts';
+import type { Detail } from '@reeve/command/output/details';
+import { count, formatTime } from '@reeve/command/output/format';
 
 const LETTERS = 'rwcda';
 

@@ -4,8 +4,8 @@ import { access, chmod, readFile, rename, rm, stat, writeFile } from 'node:fs/pr
 import { basename, dirname, join } from 'node:path';
 import { messageOf } from '@reeve/base';
 import type { JsonValue } from '@reeve/configuration';
-import { CliError } from '../cli-error.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { toEnvironment } from './config-environment.ts';
 import { openTemplate } from './config-template.ts';
 import { fileInCommand } from './file-in-command.ts';

@@ -1,8 +1,8 @@
 import { messageOf } from '@reeve/base';
 import type { JsonValue } from '@reeve/configuration';
-import { CliError, usageError } from '../cli-error.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
-import { readText } from '../input/text-input.ts';
+import { CliError, usageError } from '@reeve/command/cli-error';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { readText } from '@reeve/command/input/text-input';
 
 type Path = hbs.AST.PathExpression;
 

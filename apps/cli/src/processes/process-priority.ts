@@ -1,5 +1,5 @@
 import os from 'node:os';
-import { usageError } from '../cli-error.ts';
+import { usageError } from '@reeve/command/cli-error';
 
 /** At this nice value, a process gets about a quarter of a contended CPU. */
 const LOCAL_COORDINATOR_NICE = 5;

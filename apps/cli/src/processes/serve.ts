@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
-import { CliError } from '../cli-error.ts';
-import type { Context } from '../context.ts';
-import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { answerProbes, instructions, onParentGone, type Probe, sendToParent } from './parent.ts';
-import { shrinkWhenIdle } from './shrink-when-idle.ts';
+import { CliError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { answerProbes, instructions, onParentGone, type Probe, sendToParent } from '@reeve/command/processes/parent';
+import { shrinkWhenIdle } from '@reeve/command/processes/shrink-when-idle';
 
 /** A long-running server process. */
 export interface Service {

@@ -5,14 +5,14 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import type { TaskId } from '@reeve/tasks';
 import type { ServedTaskLogs, TaskLogs } from '@reeve/worker';
 import type { Command } from 'commander';
-import type { Context } from '../context.ts';
+import type { Context } from '@reeve/command/context';
 import {
   type RawListenCertificate,
   readListenCertificate,
   withListenCertificate,
-} from '../input/listen-certificate.ts';
-import { port } from '../input/numbers.ts';
-import { clientTls } from '../input/tls-files.ts';
+} from '@reeve/command/input/listen-certificate';
+import { port } from '@reeve/command/input/numbers';
+import { clientTls } from '@reeve/command/input/tls-files';
 
 /** The logs of deleted tasks are never served, and are discarded this often. */
 const SWEEP_INTERVAL_MS = 10 * 60_000;

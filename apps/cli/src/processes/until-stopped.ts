@@ -1,5 +1,5 @@
-import type { Context } from '../context.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
 
 /**
  * Returns immediately if shutdown is requested before `work` calls `started`. Until then, for example while connecting,

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import type { Deployment, DeploymentOptions } from '../../src/cluster/hosts/deployment.ts';
-import { findBackup } from '../../src/cluster/hosts/host-backups.ts';
-import type { Host } from '../../src/cluster/hosts/host-plan.ts';
-import { planRefill } from '../../src/cluster/hosts/refill-history.ts';
+import type { Deployment, DeploymentOptions } from '@reeve/hosts/deploy/deployment';
+import { findBackup } from '@reeve/hosts/deploy/host-backups';
+import type { Host } from '@reeve/hosts/deploy/host-plan';
+import { planRefill } from '@reeve/hosts/deploy/refill-history';
 import { summarize } from '../../src/commands/backup/describe-backup.ts';
 import { makeManifest } from './memory-repository.ts';
 

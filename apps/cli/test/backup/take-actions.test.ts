@@ -1,14 +1,14 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
-import type { takeBackup as TakeBackup } from '../../src/backup/create/take-backup.ts';
-import * as progressModule from '../../src/output/progress.ts';
-import { resolveSettings } from '../../src/settings.ts';
+import type { takeBackup as TakeBackup } from '@reeve/backup/create/take-backup';
+import * as progressModule from '@reeve/command/output/progress';
+import { resolveSettings } from '@reeve/command/settings';
 import { captureOutput } from '../capture-output.ts';
 
 const takeBackup = jest.fn<typeof TakeBackup>();
-jest.unstable_mockModule('../../src/backup/create/take-backup.ts', () => ({ takeBackup }));
+jest.unstable_mockModule('@reeve/backup/create/take-backup', () => ({ takeBackup }));
 // The standard error of the test process may be a terminal.
-jest.unstable_mockModule('../../src/output/progress.ts', () => ({ ...progressModule, barStream: () => undefined }));
+jest.unstable_mockModule('@reeve/command/output/progress', () => ({ ...progressModule, barStream: () => undefined }));
 const { backUp } = await import('../../src/commands/backup/take-actions.ts');
 
 afterEach(() => void jest.useRealTimers());

@@ -1,5 +1,5 @@
 import type { ScheduleReport } from '@reeve/sdk';
-import { toRerunOptions } from '@reeve/sdk/options';
+import { toRerunOptions } from '@reeve/sdk-core/options/task-options';
 
 /** Converts a stored schedule to the request that defines it. */
 export function toScheduleRequest(schedule: ScheduleReport) {

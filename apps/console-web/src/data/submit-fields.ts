@@ -1,4 +1,4 @@
-import { isAlias, OPTION_ALIASES, OPTION_NAMES } from '@reeve/sdk/options';
+import { isAlias, OPTION_ALIASES, OPTION_NAMES } from '@reeve/sdk-core/options/task-options';
 import { RequestError } from './api.ts';
 import { parseJson } from './parse-json.ts';
 

@@ -1,5 +1,5 @@
 import type { TaskReport } from '@reeve/sdk';
-import { toRerunOptions } from '@reeve/sdk/options';
+import { toRerunOptions } from '@reeve/sdk-core/options/task-options';
 import { isEncrypted } from '@reeve/tasks/encrypted';
 import { useState } from 'preact/hooks';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';

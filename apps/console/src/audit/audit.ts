@@ -3,7 +3,7 @@ import { type Logger, messageOf } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { setInterval } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
-import { type AuditReport, type AuditRequest, readAudit } from '@reeve/sdk/audit';
+import { type AuditReport, type AuditRequest, readAudit } from '@reeve/operations/audit';
 import { getSession } from '@reeve/sdk/following';
 import { AuditWriter, ConsoleMarks } from '@reeve/task-store/audit';
 import { type AuditEvent, categorize, isCounted, toAuditEntry } from '@reeve/tasks/audit';

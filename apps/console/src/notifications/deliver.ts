@@ -5,7 +5,7 @@ import type { LookupFunction } from 'node:net';
 import { CodedError } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import { isNotifyUrl, listWebhookSecrets, type WebhookKeys } from '@reeve/sdk/following';
-import { DoNotRetry } from '@reeve/sdk/handlers';
+import { DoNotRetry } from '@reeve/sdk-core/handlers';
 import type { NoticeEvent } from '@reeve/tasks';
 import * as z from 'zod';
 import { type AddressGuard, AddressRefusedError } from './address-guard.ts';

@@ -3,7 +3,7 @@ import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { RunningWorker } from '@reeve/execution/in-process-options';
 import type { ConnectOptions } from '@reeve/sdk';
-import { RetryAfter } from '@reeve/sdk/handlers';
+import { RetryAfter } from '@reeve/sdk-core/handlers';
 import type { TaskIndex } from '@reeve/task-index';
 import { NOTICE_HANDLER, NOTICE_QUEUE, NOTICE_RETRY } from '@reeve/tasks';
 import { deliver, parseMessage, type Sender } from './deliver.ts';

@@ -3,7 +3,7 @@ import { codeOf, ignoreCodes, PROTOCOL } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { RunOptionsByHandler, TakenTask } from '@reeve/execution/remote';
 import { seal, unseal } from '@reeve/sdk/following';
-import type { ChildPlacement } from '@reeve/sdk/in-handler';
+import type { ChildPlacement } from '@reeve/sdk-core/in-handler';
 import type { BlobReference } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { StoredValue } from './worker-values.ts';

@@ -7,7 +7,7 @@ import { type Client, type ClientOptions, createClient, type SessionKey } from '
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
 import { HostingBudget, toEventOffers, tryRecordStop } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
-import { translateError } from '@reeve/sdk/connecting';
+import { translateError } from '@reeve/sdk-core/connecting';
 import { isFinalBlobError, requireRoomForWorker, toWriteLimit, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { isEncrypted } from '@reeve/tasks/encrypted';

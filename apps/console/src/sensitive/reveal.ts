@@ -2,7 +2,7 @@
 
 import { ignoreCodes } from '@reeve/base';
 import type { FollowedEvent, ScheduleReport, TaskReport } from '@reeve/sdk';
-import { decryptRecord, type Keys } from '@reeve/sdk/encryption';
+import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import { getSession } from '@reeve/sdk/following';
 import type { TaskSpec } from '@reeve/tasks';
 import { containsMask, MASK } from '@reeve/tasks';

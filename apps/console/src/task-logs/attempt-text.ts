@@ -1,6 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
-import { decryptRecord, type Keys } from '@reeve/sdk/encryption';
+import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import type { AttemptLogs, LogPiece } from './attempt-logs.ts';
 import { type LogLayout, locateLog, type Segment, type StoredTail } from './log-layout.ts';
 

@@ -1,6 +1,6 @@
 /** The handler's context, as models and tools use it. */
 import { CodedError } from '@reeve/base';
-import type { ReceivedSignal, SignalWaitOptions, StepContext, StepOptions } from '@reeve/sdk/handlers';
+import type { ReceivedSignal, SignalWaitOptions, StepContext, StepOptions } from '@reeve/sdk-core/handlers';
 
 /** The parts of a durable handler's context that the adapter uses. */
 export interface AiContext {

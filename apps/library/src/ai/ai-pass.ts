@@ -1,6 +1,6 @@
-import { DoNotRetry } from '@reeve/sdk/handlers';
-import { ReeveError } from '@reeve/sdk/http';
-import { setReturnCheck } from '@reeve/sdk/return-check';
+import { DoNotRetry } from '@reeve/sdk-core/handlers';
+import { ReeveError } from '@reeve/sdk-core/http';
+import { setReturnCheck } from '@reeve/sdk-core/handlers/return-check';
 import { type AiContext, NAME_LENGTH_MAX } from './ai-context.ts';
 import type { RequestedCall, ToolResult, WrappedTool } from './tool-call.ts';
 

@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
-import { ReeveError } from '@reeve/sdk/http';
+import { ReeveError } from '@reeve/sdk-core/http';
 import type { UIMessage, UIMessageChunk } from 'ai';
 import { combineSignals } from './ai-context.ts';
 import { buildParts, ChatAnswer } from './chat-answer.ts';

@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { openTask, ReeveError, readTokenTaskId } from '@reeve/sdk/http';
+import { openTask, ReeveError, readTokenTaskId } from '@reeve/sdk-core/http';
 import type { ChatRequestOptions, ChatTransport, UIMessage, UIMessageChunk } from 'ai';
 import { CHAT_STREAM } from './chat-chunks.ts';
 import { type AttachableChat, ChatSession } from './chat-session.ts';

@@ -1,5 +1,5 @@
 import { codeOf, deferred } from '@reeve/base';
-import { type BrowserTask, type FollowedEvent, ReeveError } from '@reeve/sdk/http';
+import { type BrowserTask, type FollowedEvent, ReeveError } from '@reeve/sdk-core/http';
 import { TaskWaits } from '../browser/task-waits.ts';
 import type { ChatChunk, Piece } from './chat-chunks.ts';
 

@@ -1,5 +1,5 @@
-import { DoNotRetry, type StepOptions } from '@reeve/sdk/handlers';
-import { ReeveError } from '@reeve/sdk/http';
+import { DoNotRetry, type StepOptions } from '@reeve/sdk-core/handlers';
+import { ReeveError } from '@reeve/sdk-core/http';
 import { type AiContext, combineSignals, createCancellationCheck, failAsChanged } from './ai-context.ts';
 import { AiPass } from './ai-pass.ts';
 import { CHAT_STREAM, type ChatChunk, writeChunk } from './chat-chunks.ts';

@@ -1,5 +1,5 @@
-import type { StepContext } from '@reeve/sdk/handlers';
-import { ReeveError } from '@reeve/sdk/http';
+import type { StepContext } from '@reeve/sdk-core/handlers';
+import { ReeveError } from '@reeve/sdk-core/http';
 import { type AiContext, createCancellationCheck } from './ai-context.ts';
 import { AiPass } from './ai-pass.ts';
 import {

@@ -1,5 +1,5 @@
 import { messageOf, parseRetryAfterMs } from '@reeve/base';
-import { DoNotRetry, RetryAfter } from '@reeve/sdk/handlers';
+import { DoNotRetry, RetryAfter } from '@reeve/sdk-core/handlers';
 
 /** The fields of the AI SDK's errors, and of the error parts of providers' streams. */
 interface ProviderError {

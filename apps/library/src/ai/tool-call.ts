@@ -1,5 +1,5 @@
 import { CodedError } from '@reeve/base';
-import { type SignalWaitOptions, type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk/handlers';
+import { type SignalWaitOptions, type StepContext, StepFailedError, type StepOptions } from '@reeve/sdk-core/handlers';
 import { type AiContext, combineSignals, failAsChanged, NAME_LENGTH_MAX, type ToolLabel } from './ai-context.ts';
 import { type ChatChunk, storeToolStart, writeChunk } from './chat-chunks.ts';
 import { toJson } from './model-parts.ts';

@@ -1,4 +1,4 @@
-import { type BrowserTask, openTask, ReeveError, readTokenTaskId } from '@reeve/sdk/http';
+import { type BrowserTask, openTask, ReeveError, readTokenTaskId } from '@reeve/sdk-core/http';
 import type { OpenWait } from '@reeve/tasks';
 
 /** A task that the browser reads from the console, with a task token. */

@@ -1,6 +1,6 @@
 import { codeOf, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { type FollowedEvent, ReeveError } from '@reeve/sdk/http';
+import { type FollowedEvent, ReeveError } from '@reeve/sdk-core/http';
 import type { OpenWait } from '@reeve/tasks';
 import { IDLE, StreamChunks, type TaskSnapshot } from './task-snapshot.ts';
 import { openSource, type SourceTask, type TaskSource, toTaskKey } from './task-source.ts';

@@ -1,6 +1,6 @@
 import type { DynamicModule, OnApplicationShutdown, Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import { requireKnownOptions } from '@reeve/sdk/in-handler';
+import { requireKnownOptions } from '@reeve/sdk-core/in-handler';
 import { connect, Reeve } from '../index.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { ReeveModuleAsyncOptions, ReeveModuleOptions, ReeveOptionsFactory } from './module-options.ts';

@@ -1,6 +1,6 @@
 import { type DynamicModule, Logger, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import { isConnectedTo } from '@reeve/sdk/connecting';
+import { isConnectedTo } from '@reeve/sdk-core/connecting';
 import { defineWorker, type ProgramWorker, Reeve, runWorker } from '../index.ts';
 import { type DiscoveredQueue, discoverQueues } from './discover-queues.ts';
 import { invalidSetup } from './invalid-setup.ts';

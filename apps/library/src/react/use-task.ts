@@ -1,4 +1,4 @@
-import type { HandlerResult } from '@reeve/sdk/http';
+import type { HandlerResult } from '@reeve/sdk-core/http';
 import { useEffect, useMemo, useSyncExternalStore } from 'react';
 import type { TaskSnapshot, TaskTypes } from '../browser/task-snapshot.ts';
 import { type TaskSource, toTaskKey } from '../browser/task-source.ts';

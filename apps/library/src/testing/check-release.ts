@@ -1,6 +1,6 @@
-import type { ReleaseReport, ReleaseSelection } from '@reeve/execution/release-report';
+import type { ReleaseReport, ReleaseSelection } from '@reeve/durable/release-check/release-report';
 import { type ConnectOptions, ReeveError } from '@reeve/sdk';
-import { quoteValue, requireKnownOptions, requireSignal } from '@reeve/sdk/in-handler';
+import { quoteValue, requireKnownOptions, requireSignal } from '@reeve/sdk-core/in-handler';
 
 /** The options of `checkRelease()`. Those of the connection have the same defaults as in `connect()`. */
 export interface CheckReleaseOptions

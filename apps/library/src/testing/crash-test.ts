@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CodedError, messageOf } from '@reeve/base';
 import { encodeValue } from '@reeve/base/values';
-import { isStepEntry } from '@reeve/sdk/in-handler';
+import { isStepEntry } from '@reeve/sdk-core/in-handler';
 import type { CrashTestOptions, DurableRun } from './durable-run-types.ts';
 import { StepProbe } from './step-probe.ts';
 import type { Crash, JournalWrite } from './virtual-task.ts';

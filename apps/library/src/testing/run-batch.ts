@@ -19,7 +19,7 @@ import {
   type TaskId,
   type WorkerDefinition,
 } from '@reeve/sdk';
-import { encodePayload, findBatching, requireKnownOptions, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { encodePayload, findBatching, requireKnownOptions, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 
 const GRACE_MS = 2_000;

@@ -1,6 +1,6 @@
 import { decodeValue, encodeValue } from '@reeve/base/values';
 import { type JournalEntry, newTaskId, type TaskId, type WorkerDefinition } from '@reeve/sdk';
-import { convertEntry, isStepEntry, toAttemptOptions } from '@reeve/sdk/in-handler';
+import { convertEntry, isStepEntry, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { ChildAnswers } from './child-answers.ts';
 import { runCrashTest, type Trial } from './crash-test.ts';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';

@@ -13,7 +13,7 @@ import {
   type RunContext,
   type WorkerDefinition,
 } from '@reeve/sdk';
-import { encodePayload, FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk/in-handler';
+import { encodePayload, FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk-core/in-handler';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
 import { runDurable } from './run-durable.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';

@@ -1,6 +1,6 @@
 import { copyArgument } from '@reeve/base';
 import { APPLICATION_VALUES, encodeValue } from '@reeve/base/values';
-import { encodeSignalPayload, quoteValue, ReeveError, requireKnownOptions } from '@reeve/sdk/in-handler';
+import { encodeSignalPayload, quoteValue, ReeveError, requireKnownOptions } from '@reeve/sdk-core/in-handler';
 import { findEntryBlob, type JournalEntry } from '@reeve/tasks';
 import { isEncrypted } from '@reeve/tasks/encrypted';
 import type { RunDurableOptions } from './durable-run-types.ts';

@@ -6,8 +6,8 @@ import { requirePosix } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
 import { connect as connectTo, isWorkerDefinition, type Reeve, ReeveError, type WorkerDefinition } from '@reeve/sdk';
-import { UNSECURED } from '@reeve/sdk/connecting';
-import { requireKnownOptions } from '@reeve/sdk/in-handler';
+import { UNSECURED } from '@reeve/sdk-core/connecting';
+import { requireKnownOptions } from '@reeve/sdk-core/in-handler';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 

@@ -20,7 +20,7 @@ import {
   type TaskId,
   type WorkerDefinition,
 } from '@reeve/sdk';
-import { toAttemptOptions } from '@reeve/sdk/in-handler';
+import { toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { ChildAnswers } from './child-answers.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';

@@ -4,7 +4,7 @@ import { deferred, findDurationAdvice, toDurationMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { WaitConditions } from '@reeve/execution/runtime';
 import { type JournalEntry, type OpenWait, ReeveError, type WakeConditions } from '@reeve/sdk';
-import { isSignalName, quoteValue, SIGNAL_NAME_RULE } from '@reeve/sdk/in-handler';
+import { isSignalName, quoteValue, SIGNAL_NAME_RULE } from '@reeve/sdk-core/in-handler';
 import { findBareRefusal } from '@reeve/tasks/waits';
 import type { RejectedSignal, RunDurableOptions, ScriptedSignal } from './durable-run-types.ts';
 

@@ -1,6 +1,6 @@
 import { CodedError, chunk, codeOf, messageOf, withoutPasswords } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { escapeToAscii } from '@reeve/sdk/relaying';
+import { escapeToAscii } from '@reeve/sdk-core/relaying';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { OutboxError } from '../outbox-error.ts';
 import {

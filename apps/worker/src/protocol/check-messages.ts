@@ -1,6 +1,6 @@
 /* The messages between a release check and the process that has loaded the new code. Each side sends them in lists. */
-import type { CheckedTask, ChildState, LoadedRelease, Verdict } from '@reeve/execution/release-check';
-import type { ReplayReport } from '@reeve/execution/release-report';
+import type { CheckedTask, ChildState, LoadedRelease, Verdict } from '@reeve/durable/release-check';
+import type { ReplayReport } from '@reeve/durable/release-check/release-report';
 import type { TaskId } from '@reeve/tasks';
 
 /** The pipe whose end makes the process kill itself. */

@@ -5,13 +5,13 @@ import {
   checkTasks,
   type ReplaySourceOptions,
   readReplaySource,
-} from '@reeve/execution/release-check';
-import type { ReleaseReport, ReleaseSelection, ReplayReport } from '@reeve/execution/release-report';
+} from '@reeve/durable/release-check';
+import type { ReleaseReport, ReleaseSelection, ReplayReport } from '@reeve/durable/release-check/release-report';
 import { CheckerSupervisor } from './checker-supervisor.ts';
 import { replayInNode } from './node-replay.ts';
 import type { ReplayRequest } from './replay-request.ts';
 
-export { withReadSession } from '@reeve/execution/release-check';
+export { withReadSession } from '@reeve/durable/release-check';
 
 const REPLAY_TIMEOUT_MS = 10_000;
 

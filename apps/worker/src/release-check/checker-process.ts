@@ -10,7 +10,7 @@ import {
   type ReadChild,
   toUnchecked,
   type Verdict,
-} from '@reeve/execution/release-check';
+} from '@reeve/durable/release-check';
 import type { TaskId } from '@reeve/tasks';
 import { batchMessages, type CheckSettings, type FromChecker, type ToChecker } from '../protocol/check-messages.ts';
 

@@ -7,7 +7,7 @@ import {
   toUnchecked,
   toVerdict,
   type Verdict,
-} from '@reeve/execution/release-check';
+} from '@reeve/durable/release-check';
 import { CheckerProcess, type CheckerProcessOptions, type ProcessEnd } from './checker-process.ts';
 
 /** Each such task costs a timeout and a new process, so the further tasks of its handler are left out. */

@@ -2,7 +2,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
-import type { ReplayReport } from '@reeve/execution/release-report';
+import type { ReplayReport } from '@reeve/durable/release-check/release-report';
 import type { FromReplay, ToReplay } from '../protocol/check-messages.ts';
 import { ReplayError, type ReplayRequest, toEndedError } from './replay-request.ts';
 

@@ -1,5 +1,5 @@
 import { CodedError } from '@reeve/base';
-import type { CheckedTask, ReadChild } from '@reeve/execution/release-check';
+import type { CheckedTask, ReadChild } from '@reeve/durable/release-check';
 
 /** A task that has been read, and the code on which to run it. The output of the code goes to standard error. */
 export interface ReplayRequest {

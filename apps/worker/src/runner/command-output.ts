@@ -1,4 +1,4 @@
-import { OutputTail } from '@reeve/execution/attempt';
+import { OutputTail } from '@reeve/attempts/attempt';
 
 const TAIL_BYTES = 8 * 1024;
 

@@ -1,4 +1,4 @@
-import { AttemptOutput, type AttemptResult, abortError, failed, type RunMessage } from '@reeve/execution/attempt';
+import { AttemptOutput, type AttemptResult, abortError, failed, type RunMessage } from '@reeve/attempts/attempt';
 import type { RunnerSettings, ToRunner } from '../protocol/messages.ts';
 import { startFailure } from '../start-failure.ts';
 import { buildLaunch, Command } from './command.ts';

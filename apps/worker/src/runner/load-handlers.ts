@@ -1,8 +1,8 @@
 import { pathToFileURL } from 'node:url';
 import { CodedError, messageOf } from '@reeve/base';
 import { describeThrown, type HostedHandler, type WorkerHooks } from '@reeve/execution/runtime';
-import { type Handler, handlersOf, isHandler, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk/handlers';
-import { isInstance } from '@reeve/sdk/in-handler';
+import { type Handler, handlersOf, isHandler, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk-core/handlers';
+import { isInstance } from '@reeve/sdk-core/in-handler';
 
 export interface ModuleFacts {
   readonly code: 'module_unloadable' | 'module_empty' | 'handler_duplicate';

@@ -1,5 +1,5 @@
 import { workerData } from 'node:worker_threads';
-import { monotonicMs } from '@reeve/execution/clock';
+import { monotonicMs } from '@reeve/attempts/attempt/monotonic-clock';
 import { RunnerLease } from './runner-lease.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** A worker without its processes: the session, the attempt pool and the executors that need no child process. */
 
-export * from './attempt/monotonic-clock.ts';
+export * from '@reeve/attempts/attempt/monotonic-clock';
 export * from './in-process/in-process-pool.ts';
 export * from './pool.ts';
 export * from './session/lease.ts';

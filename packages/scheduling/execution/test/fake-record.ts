@@ -1,4 +1,4 @@
-import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import { type ChildLink, type FamilyEntry, FamilyRecord, type RecordedRun, type TaskId } from '@reeve/tasks';
 
 /** The stored record of one workflow. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { workflowHandler } from '@reeve/tasks';
-import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { HandlerCatalog } from '../src/pool/handler-catalog.ts';
 
 const OPTIONS = { '*': { concurrency: 1 } };

@@ -3,7 +3,7 @@ import { silent } from '@reeve/base';
 import type { PermitStore, StoredPermit } from '@reeve/task-store';
 import { type KeyHold, Layout, type StepWait } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
-import { PermitServer } from '../src/durable-rpc/permit-server.ts';
+import { PermitServer } from '../src/journals/permit-server.ts';
 import { Lateness } from '../src/session/lateness.ts';
 
 const NOW = 50_000;

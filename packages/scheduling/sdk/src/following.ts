@@ -8,21 +8,21 @@ export {
   resumeTasks,
   setSetting,
   updateQueue,
-} from './admin/queue-changes.ts';
-export { childTime } from './children/child-id.ts';
-export type { ReconnectingClient } from './connection/reconnecting-client.ts';
-export { getSession } from './connection/session-access.ts';
-export { withSender } from './durable/signals.ts';
-export type { EmitRequest } from './events/emit-request.ts';
-export { Emitter } from './events/emitter.ts';
-export { readSubscriptions } from './events/subscriptions.ts';
-export { type Incomplete, toIncomplete } from './history/history-client.ts';
-export { mergePages } from './history/merge-pages.ts';
-export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
-export { buildOverview, type TaskSurvey, type WaitingGroup, withStranded } from './query/build-overview.ts';
-export { type ClusterState, readClusterState } from './query/cluster-state.ts';
-export { explainTasks } from './query/explain-tasks.ts';
-export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
+} from '@reeve/sdk-core/settings/queue-changes';
+export { childTime } from '@reeve/sdk-core/children/child-id';
+export type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+export { getSession } from '@reeve/sdk-core/connection/session-access';
+export { withSender } from '@reeve/sdk-core/signals/signals';
+export type { EmitRequest } from '@reeve/sdk-core/events/emit-request';
+export { Emitter } from '@reeve/sdk-core/events/emitter';
+export { readSubscriptions } from '@reeve/operations/subscriptions';
+export { type Incomplete, toIncomplete } from '@reeve/sdk-core/history/history-client';
+export { mergePages } from '@reeve/operations/history/merge-pages';
+export { type BucketStats, readBucketStats } from '@reeve/sdk-core/waiting/bucket-stats';
+export { buildOverview, type TaskSurvey, type WaitingGroup, withStranded } from '@reeve/operations/query/build-overview';
+export { type ClusterState, readClusterState } from '@reeve/operations/query/cluster-state';
+export { explainTasks } from '@reeve/sdk-core/waiting/explain-tasks';
+export { type HandlerSummary, handlersOf } from '@reeve/operations/query/handler-summaries';
 export {
   type PausesAndLimits,
   readFailureRates,
@@ -33,18 +33,18 @@ export {
   readQueueLateness,
   readQueueLimits,
   readQueuePauses,
-} from './query/limits.ts';
-export { MembershipReader } from './query/membership-reader.ts';
-export { surveyCluster } from './query/overview-reader.ts';
-export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
-export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from './query/waiting-facts.ts';
+} from '@reeve/sdk-core/waiting/limits';
+export { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
+export { surveyCluster } from '@reeve/operations/query/overview-reader';
+export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from '@reeve/sdk-core/waiting/task-scan';
+export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from '@reeve/sdk-core/waiting/waiting-facts';
 export {
   checkBreakerPolicy,
   checkBreakerTarget,
   closeBreaker,
   removeBreaker,
   setBreaker,
-} from './rates/breaker-settings.ts';
+} from '@reeve/operations/limits/breaker-settings';
 export {
   checkRate,
   checkRateTarget,
@@ -52,20 +52,20 @@ export {
   readRateLimits,
   removeRateLimit,
   setRateLimit,
-} from './rates/rate-settings.ts';
-export { Throttles } from './rates/throttles.ts';
-export { readOnceRelayed } from './results/outbox-rows.ts';
-export { SubmittedTask } from './results/submitted-task.ts';
-export { createStreamResponse } from './streams/stream-response.ts';
-export { withCallerTrace } from './submit/caller-trace.ts';
-export { isNotifyUrl } from './submit/notify-url.ts';
-export { seal, unseal } from './tokens/seal.ts';
-export { openToken, readTokenKey, sealToken, type TokenClaims } from './tokens/task-token.ts';
-export { parseTokenOptions } from './tokens/token-options.ts';
-export { readTokenTaskId } from './tokens/token-text.ts';
-export { readTaskValue } from './values/read-task-value.ts';
-export { verifyBlobs } from './values/verify-blobs.ts';
-export { ChangeFeed } from './watch/change-feed.ts';
-export { decodeWorkerAnnouncement, type WorkerAnnouncement, type WorkerChange } from './watch/worker-change.ts';
-export { listWebhookSecrets, WebhookKeyStore, type WebhookKeys } from './webhooks/webhook-keys.ts';
-export { buildWorkflowReport } from './workflows/workflow-report.ts';
+} from '@reeve/sdk-core/settings/rate-settings';
+export { Throttles } from '@reeve/sdk-core/settings/throttles';
+export { readOnceRelayed } from '@reeve/sdk-core/results/outbox-rows';
+export { SubmittedTask } from '@reeve/sdk-core/results/submitted-task';
+export { createStreamResponse } from '@reeve/sdk-core/streams/stream-response';
+export { withCallerTrace } from '@reeve/sdk-core/submit/caller-trace';
+export { isNotifyUrl } from '@reeve/sdk-core/submit/notify-url';
+export { seal, unseal } from '@reeve/sdk-core/tokens/seal';
+export { openToken, readTokenKey, sealToken, type TokenClaims } from '@reeve/sdk-core/tokens/task-token';
+export { parseTokenOptions } from '@reeve/sdk-core/tokens/token-options';
+export { readTokenTaskId } from '@reeve/sdk-core/tokens/token-text';
+export { readTaskValue } from './read-task-value.ts';
+export { verifyBlobs } from '@reeve/operations/verify-blobs';
+export { ChangeFeed } from '@reeve/sdk-core/watch/change-feed';
+export { decodeWorkerAnnouncement, type WorkerAnnouncement, type WorkerChange } from '@reeve/sdk-core/watch/worker-change';
+export { listWebhookSecrets, WebhookKeyStore, type WebhookKeys } from '@reeve/operations/webhooks/webhook-keys';
+export { buildWorkflowReport } from '@reeve/sdk-core/workflows/workflow-report';

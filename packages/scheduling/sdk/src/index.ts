@@ -37,9 +37,9 @@ export type {
   WorkerRecord,
 } from '@reeve/tasks';
 export type { Reference, StepSummary } from '@reeve/workflows';
-export type { KeyLimit, KeyLimitOptions, Keys, SetKeyLimitOptions } from './admin/key-limits.ts';
-export type { QueueOptions, QueueReport, QueueSettings, Queues } from './admin/queues.ts';
-export type { RepinOptions } from './admin/repin-tasks.ts';
+export type { KeyLimit, KeyLimitOptions, Keys, SetKeyLimitOptions } from '@reeve/operations/limits/key-limits';
+export type { QueueOptions, QueueReport, QueueSettings, Queues } from '@reeve/operations/limits/queues';
+export type { RepinOptions } from '@reeve/operations/changes/repin-tasks';
 export type {
   BulkCancelOptions,
   BulkMoveOptions,
@@ -47,14 +47,14 @@ export type {
   BulkResult,
   BulkRetryOptions,
   Tasks,
-} from './admin/tasks.ts';
-export type { TenantWeight, TenantWeights, WeightOptions } from './admin/weights.ts';
-export type { CallOptions } from './connection/call.ts';
-export type { EncryptionKey, EncryptionOptions } from './encryption/keyring.ts';
-export type { Subscriptions } from './events/subscriptions.ts';
-export type { AsStored, NotStorable } from './handlers/as-stored.ts';
-export * from './handlers.ts';
-export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
+} from '@reeve/operations/changes/tasks';
+export type { TenantWeight, TenantWeights, WeightOptions } from '@reeve/operations/limits/weights';
+export type { CallOptions } from '@reeve/sdk-core/connection/call';
+export type { EncryptionKey, EncryptionOptions } from '@reeve/sdk-core/encryption/keyring';
+export type { Subscriptions } from '@reeve/operations/subscriptions';
+export type { AsStored, NotStorable } from '@reeve/sdk-core/handlers/as-stored';
+export * from '@reeve/sdk-core/handlers';
+export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from '@reeve/operations/namespaces/namespaces';
 export type {
   DebounceOptions,
   Duration,
@@ -63,21 +63,21 @@ export type {
   SubmitOptions,
   TaskOptionAliases,
   TaskOptions,
-} from './options/submit-options.ts';
-export type { FindQuery } from './query/find-task.ts';
-export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
-export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
-export type { ReleaseSummary } from './query/releases.ts';
-export type { SlotShare } from './query/slot-shares.ts';
-export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from './query/task-filter.ts';
-export type { ListOptions, PageOptions, TaskPage, TaskSummary } from './query/task-list.ts';
-export type { Breaker } from './rates/breaker-settings.ts';
-export type { BreakerOptions, BreakerSubject, Breakers, SetBreakerOptions } from './rates/breakers.ts';
-export type { RateLimit } from './rates/rate-settings.ts';
-export type { RateOptions, RateSubject, Rates, SetRateOptions } from './rates/rates.ts';
+} from '@reeve/sdk-core/options/submit-options';
+export type { FindQuery } from '@reeve/sdk-core/results/find-task';
+export type { MasterSummary, PrimarySummary, WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
+export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from '@reeve/operations/query/overview';
+export type { ReleaseSummary } from '@reeve/operations/query/releases';
+export type { SlotShare } from '@reeve/sdk-core/waiting/slot-shares';
+export type { AnyOf, FilterTime, TaskFilter, TaskPhase, TaskState } from '@reeve/sdk-core/results/task-filter';
+export type { ListOptions, PageOptions, TaskPage, TaskSummary } from '@reeve/operations/query/task-list';
+export type { Breaker } from '@reeve/operations/limits/breaker-settings';
+export type { BreakerOptions, BreakerSubject, Breakers, SetBreakerOptions } from '@reeve/operations/limits/breakers';
+export type { RateLimit } from '@reeve/sdk-core/settings/rate-settings';
+export type { RateOptions, RateSubject, Rates, SetRateOptions } from '@reeve/operations/limits/rates';
 export * from './reeve.ts';
-export * from './reeve-error.ts';
-export type { TaskFate } from './results/task-fates.ts';
+export * from '@reeve/sdk-core/reeve-error';
+export type { TaskFate } from '@reeve/operations/schedules/task-fates';
 export type {
   CancelOptions,
   PendingSignal,
@@ -91,11 +91,11 @@ export type {
   TaskHandle,
   TaskReport,
   TaskSteps,
-} from './results/task-handle.ts';
-export { type ApplyOptions, type ApplyReport, checkSchedules, type PutOptions } from './schedules/schedule-apply.ts';
-export type { ScheduleReport } from './schedules/schedule-report.ts';
-export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';
-export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules/schedules.ts';
+} from '@reeve/sdk-core/results/task-handle';
+export { type ApplyOptions, type ApplyReport, checkSchedules, type PutOptions } from '@reeve/operations/schedules/schedule-apply';
+export type { ScheduleReport } from '@reeve/operations/schedules/schedule-report';
+export type { HandlerScheduleRequest, ScheduledTaskRequest, ScheduleRequest } from '@reeve/operations/schedules/schedule-request';
+export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from '@reeve/operations/schedules/schedules';
 export type {
   FinishedEvent,
   FollowedEvent,
@@ -109,24 +109,24 @@ export type {
   TaskEventOptions,
   WaitEventOptions,
   WaitsEvent,
-} from './streams/stream-types.ts';
-export { checkTask } from './submit/check-task.ts';
-export type { SubmitContext, SubmitMiddleware } from './submit/middleware.ts';
-export type { SubmitSignal } from './submit/signal-submitter.ts';
-export type { SubmitManyOptions } from './submit/submitter.ts';
-export * from './submit/task-id.ts';
+} from '@reeve/sdk-core/streams/stream-types';
+export { checkTask } from '@reeve/sdk-core/submit/check-task';
+export type { SubmitContext, SubmitMiddleware } from '@reeve/sdk-core/submit/middleware';
+export type { SubmitSignal } from '@reeve/sdk-core/submit/signal-submitter';
+export type { SubmitManyOptions } from '@reeve/sdk-core/submit/submitter';
+export * from '@reeve/sdk-core/submit/task-id';
 export type {
   CommandRequest,
   HandlerRequest,
   SubmitCommandOptions,
   SubmitHandlerOptions,
   TaskRequest,
-} from './submit/task-request.ts';
-export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
-export type { TokenOptions } from './tokens/token-options.ts';
-export type { WatchOptions } from './watch/change-feed.ts';
-export type { PublishedChange, ReasonToWait, TaskChange } from './watch/task-changes.ts';
-export type { Webhooks } from './webhooks/webhooks.ts';
+} from '@reeve/sdk-core/submit/task-request';
+export type { UniqueOptions, UniqueThen } from '@reeve/sdk-core/submit/unique-options';
+export type { TokenOptions } from '@reeve/sdk-core/tokens/token-options';
+export type { WatchOptions } from '@reeve/sdk-core/watch/change-feed';
+export type { PublishedChange, ReasonToWait, TaskChange } from '@reeve/sdk-core/watch/task-changes';
+export type { Webhooks } from '@reeve/operations/webhooks/webhooks';
 export type {
   Condition,
   SignalStep,
@@ -137,5 +137,5 @@ export type {
   WorkflowDefinition,
   WorkflowInput,
   WorkflowV3,
-} from './workflows/workflow-definition.ts';
-export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from './workflows/workflows.ts';
+} from '@reeve/sdk-core/workflows/workflow-definition';
+export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from '@reeve/operations/workflows';

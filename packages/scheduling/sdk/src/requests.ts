@@ -1,19 +1,19 @@
 /** Request validation without the rest of the SDK, which keeps CLI start-up fast. */
 
-export { buildCommonSpec } from './events/emitter.ts';
-export { toDeclaredOptions } from './options/declared-options.ts';
-export { resolveOptions } from './options/resolve-options.ts';
-export { checkSchedules } from './schedules/schedule-apply.ts';
-export { checkStoredTask } from './submit/check-task.ts';
-export { isSameTask } from './submit/submitter.ts';
-export { taskIdOf } from './submit/task-id.ts';
-export { buildSpec } from './submit/task-request.ts';
-export { LargeValues } from './values/large-values.ts';
-export type { AnyDefinition } from './workflows/workflow-definition.ts';
+export { buildCommonSpec } from '@reeve/sdk-core/events/emitter';
+export { toDeclaredOptions } from '@reeve/sdk-core/options/declared-options';
+export { resolveOptions } from '@reeve/sdk-core/options/resolve-options';
+export { checkSchedules } from '@reeve/operations/schedules/schedule-apply';
+export { checkStoredTask } from '@reeve/sdk-core/submit/check-task';
+export { isSameTask } from '@reeve/sdk-core/submit/submitter';
+export { taskIdOf } from '@reeve/sdk-core/submit/task-id';
+export { buildSpec } from '@reeve/sdk-core/submit/task-request';
+export { LargeValues } from '@reeve/sdk-core/values/large-values';
+export type { AnyDefinition } from '@reeve/sdk-core/workflows/workflow-definition';
 export {
   checkedCorrection,
   checkedWorkflow,
   listStepRequests,
   type StepRequest,
-} from './workflows/workflow-request.ts';
-export { withWorkflowVersion } from './workflows/workflow-version.ts';
+} from '@reeve/sdk-core/workflows/workflow-request';
+export { withWorkflowVersion } from '@reeve/sdk-core/workflows/workflow-version';

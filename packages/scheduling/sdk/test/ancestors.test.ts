@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { readAncestors, TaskChangesStore, TaskStore } from '@reeve/task-store';
 import type { TaskId, TaskSpec } from '@reeve/tasks';
 import { newTaskId } from '../src/index.ts';
-import { buildSpec } from '../src/submit/task-request.ts';
+import { buildSpec } from '@reeve/sdk-core/submit/task-request';
 import { Stage } from './stage.ts';
 
 test('readAncestors() keeps the unfinished ancestors, and a cancelled one until a task below it is retried', async () => {

@@ -2,11 +2,11 @@ import { expect, jest, test } from '@jest/globals';
 import { ClientError, connect as openClient } from '@reeve/client';
 import { encodeFullQueues, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
-import { ChildTasks } from '../src/children/child-tasks.ts';
-import { FamilySizes } from '../src/children/family-sizes.ts';
-import { ReconnectingClient } from '../src/connection/reconnecting-client.ts';
-import { ReeveError } from '../src/reeve-error.ts';
-import { TaskWriter } from '../src/submit/task-writer.ts';
+import { ChildTasks } from '@reeve/sdk-core/children/child-tasks';
+import { FamilySizes } from '@reeve/sdk-core/children/family-sizes';
+import { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import { TaskWriter } from '@reeve/sdk-core/submit/task-writer';
 import { Stage } from './stage.ts';
 
 const FULL = new ClientError({ code: 'quota_exceeded', outcome: 'failed', path: '/reeve/tasks/00/a' }, 'full');

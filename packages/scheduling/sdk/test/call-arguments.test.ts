@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { connect as connectByHttp } from '../src/http.ts';
+import { connect as connectByHttp } from '@reeve/sdk-core/http';
 import { handler, newTaskId, type Reeve, type SubmitMiddleware, type TaskHandle } from '../src/index.ts';
-import { outboxRow } from '../src/outbox.ts';
-import { buildSchedule } from '../src/schedules/schedule-request.ts';
+import { outboxRow } from '@reeve/sdk-core/outbox';
+import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

@@ -2,8 +2,8 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { BlobClient, toUnavailableError } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
-import type { ChildPlacement } from '../src/children/child-request.ts';
-import { ChildTasks } from '../src/children/child-tasks.ts';
+import type { ChildPlacement } from '@reeve/sdk-core/children/child-request';
+import { ChildTasks } from '@reeve/sdk-core/children/child-tasks';
 import { newTaskId, type Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

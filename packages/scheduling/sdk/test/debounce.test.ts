@@ -3,11 +3,11 @@ import { buildTickSpec } from '@reeve/schedules';
 import { decodeSpec, encodeSpec, isSuperseded, type UniqueKey } from '@reeve/tasks';
 import { buildTask, chooseTagNames } from '@reeve/workflows';
 import { newTaskId } from '../src/index.ts';
-import { mergeDefaults } from '../src/options/handler-defaults.ts';
-import { toRerunOptions } from '../src/options/task-options.ts';
-import { buildSchedule } from '../src/schedules/schedule-request.ts';
-import { buildSpec, type TaskRequest } from '../src/submit/task-request.ts';
-import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
+import { mergeDefaults } from '@reeve/sdk-core/options/handler-defaults';
+import { toRerunOptions } from '@reeve/sdk-core/options/task-options';
+import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
+import { buildSpec, type TaskRequest } from '@reeve/sdk-core/submit/task-request';
+import { checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
 import { Stage } from './stage.ts';
 
 const debounce = { key: 'k', wait: '5s', maxWait: '20s' };

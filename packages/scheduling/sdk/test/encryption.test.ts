@@ -5,13 +5,13 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { cutText, type EncryptedValue, hideTextTokens } from '@reeve/tasks/encrypted';
 import { temporaryDirectory } from '@reeve/testkit';
 import * as fc from 'fast-check';
-import { decryptRecord, decryptValue } from '../src/encryption/decrypt.ts';
-import type { EncryptionOptions, Keyring } from '../src/encryption/keyring.ts';
-import { NodeCipher, openKeyring } from '../src/encryption/node-cipher.ts';
-import { openWebKeyring } from '../src/encryption/web-cipher.ts';
-import { decryptPayload, encryptCorrection, encryptPayload } from '../src/encryption/work.ts';
-import { outboxRow, signalRow } from '../src/outbox/rows.ts';
-import { newTaskId } from '../src/submit/task-id.ts';
+import { decryptRecord, decryptValue } from '@reeve/sdk-core/encryption/decrypt';
+import type { EncryptionOptions, Keyring } from '@reeve/sdk-core/encryption/keyring';
+import { NodeCipher, openKeyring } from '@reeve/sdk-core/encryption/node-cipher';
+import { openWebKeyring } from '@reeve/sdk-core/encryption/web-cipher';
+import { decryptPayload, encryptCorrection, encryptPayload } from '@reeve/sdk-core/encryption/work';
+import { outboxRow, signalRow } from '@reeve/sdk-core/outbox/rows';
+import { newTaskId } from '@reeve/sdk-core/submit/task-id';
 
 interface Vectors {
   readonly keys: Readonly<Record<string, string>>;

@@ -28,8 +28,8 @@ import {
 } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import { getSession, TaskDeleter } from '../src/changing.ts';
-import { ChildTasks, type StepPlacement } from '../src/children/child-tasks.ts';
-import type { ChildRequest } from '../src/in-handler.ts';
+import { ChildTasks, type StepPlacement } from '@reeve/sdk-core/children/child-tasks';
+import type { ChildRequest } from '@reeve/sdk-core/in-handler';
 import { newTaskId, type Reeve, type RetryOptions, type SubmitOptions } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { SubmitOptions } from '../src/index.ts';
-import { buildSchedule } from '../src/schedules/schedule-request.ts';
-import { buildSpec } from '../src/submit/task-request.ts';
-import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
+import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
+import { buildSpec } from '@reeve/sdk-core/submit/task-request';
+import { checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
 
 const ordered = { keys: ['serial:a'], keepOrder: true };
 

@@ -3,8 +3,8 @@ import { Client } from '@reeve/client';
 import { readOutlines, readPages, TaskChangesStore, TaskStore } from '@reeve/task-store';
 import { buckets, encodeSpec, findValue, Layout, type TaskId, toRequirements } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
-import type { ReconnectingClient } from '../src/connection/reconnecting-client.ts';
-import { HistoryClient } from '../src/history/history-client.ts';
+import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { HistoryClient } from '@reeve/sdk-core/history/history-client';
 import { Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;

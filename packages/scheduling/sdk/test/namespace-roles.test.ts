@@ -6,7 +6,7 @@ import { type Client, connect as openClient } from '@reeve/client';
 import { addPlainFolders, initialise, NamespaceStore } from '@reeve/task-store';
 import { HistoryLayout, Layout } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
-import { getSession } from '../src/connection/session-access.ts';
+import { getSession } from '@reeve/sdk-core/connection/session-access';
 import { Stage } from './stage.ts';
 
 jest.setTimeout(120_000);

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
+import { setCurrentTaskProvider } from '@reeve/sdk-core/handlers/current-task';
 import type { Reeve, SubmitHandlerOptions, TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

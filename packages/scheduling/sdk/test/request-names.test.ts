@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { decodeSpec, encodeSpec } from '@reeve/tasks';
 import { checkSchedules, checkTask, handler, type TaskRequest } from '../src/index.ts';
-import { checkHandler } from '../src/options/handler-defaults.ts';
-import { outboxRow } from '../src/outbox.ts';
-import { buildSpec } from '../src/submit/task-request.ts';
-import { checkedWorkflow } from '../src/workflows/workflow-request.ts';
+import { checkHandler } from '@reeve/sdk-core/options/handler-defaults';
+import { outboxRow } from '@reeve/sdk-core/outbox';
+import { buildSpec } from '@reeve/sdk-core/submit/task-request';
+import { checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
 import { Stage } from './stage.ts';
 
 test.each<object>([

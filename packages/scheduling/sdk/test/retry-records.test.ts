@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Coordination } from '@reeve/client';
 import { encodeRetry, Layout, type TaskId } from '@reeve/tasks';
 import { newTaskId } from '../src/index.ts';
-import { readRetries } from '../src/query/task-records.ts';
+import { readRetries } from '@reeve/sdk-core/waiting/task-records';
 
 test("an unreadable retry record does not hide the other tasks' records", async () => {
   const taskIds = [newTaskId(), newTaskId()] as TaskId[];

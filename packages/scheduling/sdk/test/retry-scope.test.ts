@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { chosenBy } from '@reeve/task-index';
 import { eventually } from '@reeve/testkit';
 import { changeTasks, MatchingTasks, RetryScope, selectTasks } from '../src/changing.ts';
-import { getSession } from '../src/connection/session-access.ts';
-import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
+import { getSession } from '@reeve/sdk-core/connection/session-access';
+import { setCurrentTaskProvider } from '@reeve/sdk-core/handlers/current-task';
 import type { Reeve, TaskId } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

@@ -4,9 +4,9 @@ import { BLOB_STATUS, HistoryStore, hashBlob } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
 import { BlobPolicy } from '../../task-store/src/blobs/blob-policy.ts';
 import { BlobTransport } from '../../task-store/src/blobs/blob-transport.ts';
-import { Call, type CallOptions } from '../src/connection/call.ts';
+import { Call, type CallOptions } from '@reeve/sdk-core/connection/call';
 import { newTaskId } from '../src/index.ts';
-import { LargeValues } from '../src/values/large-values.ts';
+import { LargeValues } from '@reeve/sdk-core/values/large-values';
 
 const BLOB = { id: 'id', bytes: 1, sha256: hashBlob('7'), preview: '7' };
 const SETTINGS = { hasStore: true, inlineMax: 1 };

@@ -3,7 +3,7 @@ import { deferred } from '@reeve/base';
 import { Client, ClientError } from '@reeve/client';
 import { startFaultProxy } from '@reeve/testkit';
 import type { Reeve, TaskHandle } from '../src/index.ts';
-import { LargeValues } from '../src/values/large-values.ts';
+import { LargeValues } from '@reeve/sdk-core/values/large-values';
 import { Stage } from './stage.ts';
 
 const keys = ['serial:x'];

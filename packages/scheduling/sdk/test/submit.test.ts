@@ -12,8 +12,8 @@ import {
   type TaskHandle,
   type TaskRequest,
 } from '../src/index.ts';
-import type { HostResults } from '../src/options/submit-options.ts';
-import { SubmittedTask } from '../src/results/submitted-task.ts';
+import type { HostResults } from '@reeve/sdk-core/options/submit-options';
+import { SubmittedTask } from '@reeve/sdk-core/results/submitted-task';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

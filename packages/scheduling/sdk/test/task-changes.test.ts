@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { WatchedEvent } from '@reeve/client';
 import { Layout } from '@reeve/tasks';
 import { newTaskId } from '../src/index.ts';
-import { ChangeReader } from '../src/watch/task-changes.ts';
+import { ChangeReader } from '@reeve/sdk-core/watch/task-changes';
 
 const layout = new Layout();
 const taskId = newTaskId();

@@ -10,7 +10,7 @@ import {
   type UniqueOptions,
   type UniqueThen,
 } from '../src/index.ts';
-import { buildSpec } from '../src/submit/task-request.ts';
+import { buildSpec } from '@reeve/sdk-core/submit/task-request';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

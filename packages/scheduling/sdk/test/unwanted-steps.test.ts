@@ -2,7 +2,7 @@ import { afterEach, beforeAll, describe, expect, jest, test } from '@jest/global
 import { ClientError } from '@reeve/client';
 import { BlobClient, hashBlob, toUnavailableError } from '@reeve/task-store';
 import { atTestEnd } from '@reeve/testkit';
-import { ChildTasks, childId } from '../src/children/child-tasks.ts';
+import { ChildTasks, childId } from '@reeve/sdk-core/children/child-tasks';
 import type { Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { getSession } from '../src/connection/session-access.ts';
-import { LargeValues } from '../src/values/large-values.ts';
-import { verifyBlobs } from '../src/values/verify-blobs.ts';
+import { getSession } from '@reeve/sdk-core/connection/session-access';
+import { LargeValues } from '@reeve/sdk-core/values/large-values';
+import { verifyBlobs } from '@reeve/operations/verify-blobs';
 import { Stage } from './stage.ts';
 
 const TASKS = 300;

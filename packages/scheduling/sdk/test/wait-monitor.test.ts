@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
+import { setCurrentTaskProvider } from '@reeve/sdk-core/handlers/current-task';
 import { newTaskId, type Reeve, type SubmitHandlerOptions, type TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

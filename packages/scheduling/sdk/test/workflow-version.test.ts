@@ -2,11 +2,11 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { encodeSpec } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { buildTask, type Step } from '@reeve/workflows';
-import { ChildTasks } from '../src/children/child-tasks.ts';
+import { ChildTasks } from '@reeve/sdk-core/children/child-tasks';
 import { newTaskId, type Reeve, type TaskHandle, type Workflow } from '../src/index.ts';
-import { buildSchedule } from '../src/schedules/schedule-request.ts';
-import { buildSpec } from '../src/submit/task-request.ts';
-import { withStoredVersions } from '../src/workflows/workflow-version.ts';
+import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
+import { buildSpec } from '@reeve/sdk-core/submit/task-request';
+import { withStoredVersions } from '@reeve/sdk-core/workflows/workflow-version';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

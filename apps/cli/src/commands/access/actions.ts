@@ -1,15 +1,15 @@
 import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
 import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
-import { quote, usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { readPayload } from '../../input/json-input.ts';
-import { parseRoleHolder } from '../../input/role-holder.ts';
-import { count } from '../../output/format.ts';
-import { barStream, showProgress } from '../../output/progress.ts';
-import { renderTable } from '../../output/table.ts';
-import { withAccess } from './with-access.ts';
-import type { NamespaceAccess } from './each-namespace.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { readPayload } from '@reeve/command/input/json-input';
+import { parseRoleHolder } from '@reeve/command/input/role-holder';
+import { count } from '@reeve/command/output/format';
+import { barStream, showProgress } from '@reeve/command/output/progress';
+import { renderTable } from '@reeve/command/output/table';
+import { withAccess } from '@reeve/command/access/with-access';
+import type { NamespaceAccess } from '@reeve/command/access/each-namespace';
 
 /** Maximum number of znodes that `access check` inspects. */
 export const INSPECTED_ZNODES_MAX = 20_000;
@@ -26,7 +26,7 @@ export async function changeAccess(
   how: 'grant' | 'revoke',
   { role, identities }: { readonly role: Role; readonly identities: readonly string[] },
 ): Promise<ExitCode> {
-  const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('@reeve/command/access/each-namespace');
   const { endFormerOperators, requireNoneRemoved } = await import('./people-actions.ts');
   return withAccess(context, async (own, signal, client) => {
     const granted = { [role]: identities };
@@ -56,7 +56,7 @@ export async function changeAccess(
 }
 
 export async function listAccess(context: Context): Promise<ExitCode> {
-  const { isVisited, listSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  const { isVisited, listSkipped, visitOtherNamespaces } = await import('@reeve/command/access/each-namespace');
   return withAccess(context, async (own, signal, client) => {
     const { output, settings } = context;
     const first = { namespace: settings.place.namespace, ...(await own.read({ signal })) };
@@ -74,7 +74,7 @@ export async function listAccess(context: Context): Promise<ExitCode> {
 }
 
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
-  const { isVisited, listSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  const { isVisited, listSkipped, visitOtherNamespaces } = await import('@reeve/command/access/each-namespace');
   return withAccess(context, async (own, signal, client) => {
     const { root, place } = context.settings;
     const exists = (await client.exists(root, { signal })) !== undefined;
@@ -120,7 +120,7 @@ export interface RawApply {
 
 export async function applyAccess(context: Context, { roles }: RawApply): Promise<ExitCode> {
   const wanted = roles === undefined ? undefined : await readRolesFile(roles);
-  const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('./each-namespace.ts');
+  const { isVisited, requireNoneSkipped, visitOtherNamespaces } = await import('@reeve/command/access/each-namespace');
   const { endFormerOperators, requireNoneRemoved } = await import('./people-actions.ts');
   if (wanted !== undefined) await createCluster(context, wanted);
   return withAccess(context, async (own, signal, client) => {
@@ -181,7 +181,7 @@ function followRoles(own: RoleHolders, { before, after }: Record<'before' | 'aft
 async function createCluster(context: Context, roles: RoleHolders): Promise<void> {
   const { root, place } = context.settings;
   if (root !== place.root) return;
-  const { createRootWithRoles } = await import('../../ensure-root.ts');
+  const { createRootWithRoles } = await import('@reeve/command/ensure-root');
   await withClient(context, (client) => createRootWithRoles(client, { root, roles, signal: context.signal }));
 }
 

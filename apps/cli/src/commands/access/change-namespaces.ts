@@ -1,6 +1,6 @@
-import { quote, usageError } from '../../cli-error.ts';
-import { type Context, withoutNamespace, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withoutNamespace, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { prompt } from '../../input/prompt.ts';
 import { formatLimits } from './show-namespaces.ts';
 

@@ -1,10 +1,10 @@
 import { MEBIBYTE } from '@reeve/base/units';
 import type { Command } from 'commander';
-import { nameArgument } from '../../completion/name-kinds.ts';
-import { memoryWithin } from '../../input/memory.ts';
-import { namespaceName } from '../../input/names.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { memoryWithin } from '@reeve/command/input/memory';
+import { namespaceName } from '@reeve/command/input/names';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawDeleteNamespace, RawLimitNamespace } from './change-namespaces.ts';
 

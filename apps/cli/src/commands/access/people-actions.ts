@@ -7,10 +7,10 @@ import { hasName, isAccessShared, People, type PersonReport, SIGN_OUT_MS } from 
 import { toPersonName } from '@reeve/console/person-name';
 import { NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
-import { CliError, quote, usageError } from '../../cli-error.ts';
-import { type Context, withClient, withoutNamespace } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { dropRemoved } from '../../removed-people.ts';
+import { CliError, quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { dropRemoved } from '@reeve/command/access/removed-people';
 
 const IDENTITY = /^(sasl|digest|x509|ip):/;
 const SHARED_ACCESS = [

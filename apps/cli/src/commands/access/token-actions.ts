@@ -1,13 +1,13 @@
 import { formatDuration } from '@reeve/base';
 import type { Right, Token, TokenStore } from '@reeve/console/tokens';
 import type { AuditEntry } from '@reeve/tasks/audit';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withClient, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withClient, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
 import { readPerson } from '../../input/read-person.ts';
-import { ago } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { ago } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 
 /** Parsed options of `reeve token create`. */
 export interface RawToken {
@@ -57,7 +57,7 @@ export async function handOverToken(context: Context, name: string, owner: strin
 export async function showAudit(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   const [{ LATEST_CHANGES, readAudit }, { getSession }] = await Promise.all([
-    import('@reeve/sdk/audit'),
+    import('@reeve/operations/audit'),
     import('@reeve/sdk/following'),
   ]);
   const { entries, incomplete } = await withReeve(context, (reeve) =>

@@ -1,5 +1,5 @@
 import { parseTime, TIME_FORMS } from '@reeve/console/moment';
-import { type AuditReport, readAudit } from '@reeve/sdk/audit';
+import { type AuditReport, readAudit } from '@reeve/operations/audit';
 import { getSession } from '@reeve/sdk/following';
 import {
   AUDIT_ACTIONS,
@@ -13,12 +13,12 @@ import {
   formatAuditPosition,
   parseAuditPosition,
 } from '@reeve/tasks/audit';
-import { quote, usageError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { count, withThousands } from '../../output/format.ts';
-import { type Column, renderTable } from '../../output/table.ts';
-import { plainText } from '../../output/terminal-text.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count, withThousands } from '@reeve/command/output/format';
+import { type Column, renderTable } from '@reeve/command/output/table';
+import { plainText } from '@reeve/command/output/terminal-text';
 
 const LIMIT = 100;
 const PER_CATEGORY = 20;

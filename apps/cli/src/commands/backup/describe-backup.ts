@@ -1,6 +1,6 @@
-import { listFiles, type Manifest } from '../../backup/repository/manifest.ts';
-import type { PruneResult } from '../../backup/repository/prune.ts';
-import { count, formatBytes } from '../../output/format.ts';
+import { listFiles, type Manifest } from '@reeve/backup/repository/manifest';
+import type { PruneResult } from '@reeve/backup/repository/prune';
+import { count, formatBytes } from '@reeve/command/output/format';
 
 /** The JSON form of a backup. */
 export function summarize(manifest: Manifest) {

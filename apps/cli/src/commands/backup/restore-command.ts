@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
-import { nameOption } from '../../completion/name-kinds.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withOutputOptions } from '../../settings.ts';
+import { nameOption } from '@reeve/command/name-kinds';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { type RawRestore, RESTORED_PARTS } from './options.ts';
 

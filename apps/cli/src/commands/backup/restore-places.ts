@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { readConfiguredFiles } from '@reeve/coordinator';
 import { type HistoryTarget, parseBlobPlace } from '@reeve/history/backup';
-import { usageError } from '../../cli-error.ts';
-import { readServeConfig } from '../../serve/config/read-config.ts';
-import type { ServeConfig } from '../../serve/config/schema.ts';
-import { locateData } from '../../serve/data-layout.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { readServeConfig } from '@reeve/serve/config/read-config';
+import type { ServeConfig } from '@reeve/serve/config/schema';
+import { locateData } from '@reeve/serve/data-layout';
 import type { RawRestore } from './options.ts';
 
 const PLACE_OPTIONS = ['dataDir', 'logDir', 'historyDir', 'database', 'blobs', 'agentDir'] as const;

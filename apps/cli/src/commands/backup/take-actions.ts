@@ -1,21 +1,21 @@
 import { formatDuration, messageOf } from '@reeve/base';
 import { updateBackupRecord } from '@reeve/task-store';
 import type { BackupRecord } from '@reeve/tasks';
-import { BackupError } from '../../backup/backup-error.ts';
-import { recordSuccess, toFailure } from '../../backup/record-outcome.ts';
-import { pruneBackups } from '../../backup/repository/prune.ts';
-import { openRepository, type Repository } from '../../backup/repository/repository.ts';
-import { StageProgress } from '../../backup/stage-progress.ts';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withClient, withoutNamespace } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { BackupError } from '@reeve/backup/backup-error';
+import { recordSuccess, toFailure } from '@reeve/backup/record-outcome';
+import { pruneBackups } from '@reeve/backup/repository/prune';
+import { openRepository, type Repository } from '@reeve/backup/repository/repository';
+import { StageProgress } from '@reeve/backup/stage-progress';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { createLogger } from '../../logger.ts';
-import { count, formatBytes } from '../../output/format.ts';
-import { barStream } from '../../output/progress.ts';
-import { interruptible } from '../../processes/interruptible.ts';
-import { sendToParent, toHealth, waitForTurn } from '../../processes/parent.ts';
+import { count, formatBytes } from '@reeve/command/output/format';
+import { barStream } from '@reeve/command/output/progress';
+import { interruptible } from '@reeve/command/processes/interruptible';
+import { sendToParent, toHealth, waitForTurn } from '@reeve/command/processes/parent';
 import { serve } from '../../processes/serve.ts';
-import { toReport } from '../../report-error.ts';
+import { toReport } from '@reeve/command/report-error';
 import { describeContent, describePrune, summarize } from './describe-backup.ts';
 import { BACKUPS_KEPT, type RawBackup } from './options.ts';
 
@@ -34,7 +34,7 @@ export async function backUp(context: Context, raw: RawBackup): Promise<ExitCode
 
 async function backUpOnce(context: Context, repository: Repository, { history, keep }: RawBackup): Promise<ExitCode> {
   const { output, signal } = context;
-  const { takeBackup } = await import('../../backup/create/take-backup.ts');
+  const { takeBackup } = await import('@reeve/backup/create/take-backup');
   const progress = new StageProgress(barStream(output), output);
   const { manifest, copiedBytes } = await takeBackup(context, { repository, history, progress })
     .finally(() => progress.stop())
@@ -71,7 +71,7 @@ async function runSchedule(
   { to, every: everyMs, keep = BACKUPS_KEPT, history }: RawBackup & { readonly to: string; readonly every: number },
 ): Promise<ExitCode> {
   if (everyMs < EVERY_MS_MIN) throw usageError('--every must be at least 1s', 'Example: --every 1h.');
-  const { BackupSchedule } = await import('../../backup/backup-schedule.ts');
+  const { BackupSchedule } = await import('@reeve/backup/backup-schedule');
   const logger = await createLogger({ name: 'backup', level: context.settings.logLevel });
   const args = ['backup', `--to=${to}`, `--keep=${keep}`, '--json', ...(history ? [] : ['--no-history'])];
   await interruptible(waitForTurn(), context.stop);

@@ -1,17 +1,17 @@
-import type { ReleaseReport } from '@reeve/execution/release-report';
+import type { ReleaseReport } from '@reeve/durable/release-check/release-report';
 import type { Command } from 'commander';
-import { interrupted, usageError } from '../../cli-error.ts';
-import { nameOption } from '../../completion/name-kinds.ts';
-import { type Context, withClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { duration } from '../../input/duration.ts';
-import { withEnvFile } from '../../input/env-file.ts';
-import { readableFiles } from '../../input/files.ts';
-import { addQueues } from '../../input/names.ts';
-import { clientTls } from '../../input/tls-files.ts';
-import { barStream, type Progress, showProgress } from '../../output/progress.ts';
+import { interrupted, usageError } from '@reeve/command/cli-error';
+import { nameOption } from '@reeve/command/name-kinds';
+import { type Context, withClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { duration } from '@reeve/command/input/duration';
+import { withEnvFile } from '@reeve/command/input/env-file';
+import { readableFiles } from '@reeve/command/input/files';
+import { addQueues } from '@reeve/command/input/names';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { barStream, type Progress, showProgress } from '@reeve/command/output/progress';
 import { formatReleaseReport } from '../../output/release-report.ts';
-import { withSettings } from '../../settings.ts';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawCheck {

@@ -5,21 +5,21 @@ import { type CertificateExpiry, findExpiry } from '@reeve/base/certificates';
 import { followTlsFiles } from '@reeve/client/tls';
 import type { ConsoleOptions, RunningConsole } from '@reeve/console';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
-import { type Context, checkNamespace, withClient } from '../../context.ts';
-import type { ExitCode } from '../../exit-codes.ts';
-import { isLoopback } from '../../input/listen-host.ts';
-import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
-import { port } from '../../input/numbers.ts';
-import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '../../input/origin.ts';
-import { clientTls, readPem } from '../../input/tls-files.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, checkNamespace, withClient } from '@reeve/command/context';
+import type { ExitCode } from '@reeve/command/exit-codes';
+import { isLoopback } from '@reeve/command/input/listen-host';
+import { NOTIFY_TO, notifyHost } from '@reeve/command/input/notify-host';
+import { port } from '@reeve/command/input/numbers';
+import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '@reeve/command/input/origin';
+import { clientTls, readPem } from '@reeve/command/input/tls-files';
 import { createLogger } from '../../logger.ts';
-import { CONSOLE_PORT } from '../../processes/console-port.ts';
-import { instructions, toHealth } from '../../processes/parent.ts';
+import { CONSOLE_PORT } from '@reeve/command/processes/console-port';
+import { instructions, toHealth } from '@reeve/command/processes/parent';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
-import { withSettings } from '../../settings.ts';
+import { withSettings } from '@reeve/command/settings';
 import { addSignOut } from '../access/people-commands.ts';
 import { type Act, examples } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
@@ -119,7 +119,7 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const running = await startService(context, { ...raw, logger }, async () => {
     await checkNamespace(context);
     if (!raw.sharedKey) return runConsole(options);
-    const { ensureRoot } = await import('../../ensure-root.ts');
+    const { ensureRoot } = await import('@reeve/command/ensure-root');
     const { root } = context.settings;
     const shared = await withClient(context, async (client) => {
       // The console may start before the first master.

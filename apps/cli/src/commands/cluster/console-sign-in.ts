@@ -1,8 +1,8 @@
 import { messageOf } from '@reeve/base';
 import type { ConsoleOptions } from '@reeve/console';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
-import { headerName, proxyAddress } from '../../input/proxy.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { headerName, proxyAddress } from '@reeve/command/input/proxy';
 import {
   findSignInConflicts,
   groupsSeparator,
@@ -10,8 +10,8 @@ import {
   readClientSecret,
   scopeList,
   sessionLifetime,
-} from '../../input/sign-in.ts';
-import { readPem } from '../../input/tls-files.ts';
+} from '@reeve/command/input/sign-in';
+import { readPem } from '@reeve/command/input/tls-files';
 
 /** The parsed options of `withSignIn`. */
 export interface RawSignIn {

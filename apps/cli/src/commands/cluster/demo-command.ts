@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { withOutputOptions } from '../../settings.ts';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve demo`: runs tasks on a local cluster while killing its processes. */
@@ -29,9 +29,9 @@ interface DemoInput {
 
 async function demo({ output, stop }: Context, { files: directory, coordinators }: DemoInput): Promise<ExitCode> {
   const [{ runDemo }, { DemoView }, { isVerified }] = await Promise.all([
-    import('../../demo/demo.ts'),
-    import('../../demo/view.ts'),
-    import('../../demo/verification.ts'),
+    import('@reeve/demo/demo'),
+    import('@reeve/demo/view'),
+    import('@reeve/demo/verification'),
   ]);
   const terminal = process.stdout.isTTY === true && output.format === 'text' ? process.stdout : undefined;
   const view = new DemoView(output, terminal);

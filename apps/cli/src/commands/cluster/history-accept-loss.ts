@@ -1,9 +1,9 @@
 import type { Coordination } from '@reeve/client';
 import { HistoryStore, NamespaceStore, updateBlobRecord } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceRoot } from '@reeve/tasks';
-import { CliError } from '../../cli-error.ts';
-import { type Context, withClient, withoutNamespace } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 
 const MESSAGES = {
   blobs: 'History gives up the large values that its store lacks.',

@@ -1,8 +1,8 @@
 import { countRunning, HistoryStore, NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks';
-import { refusal } from '../../cli-error.ts';
-import { type Context, withClient, withoutNamespace } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { refusal } from '@reeve/command/cli-error';
+import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 
 export async function forgetStandby(context: Context): Promise<ExitCode> {
   const { root } = context.settings.place;

@@ -7,12 +7,12 @@ import { MembershipReader } from '@reeve/sdk/following';
 import type { HistoryFailure, HistoryStatus } from '@reeve/task-index';
 import { findMissingStandby, type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
 import { type HistoryGap, type HistoryServerRecord, Layout, listBlobWaits } from '@reeve/tasks';
-import { CliError } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { readPem } from '../../input/tls-files.ts';
-import { type Detail, renderDetails } from '../../output/details.ts';
-import { count, formatBytes, formatTime, withThousands } from '../../output/format.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { type Context, withClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { readPem } from '@reeve/command/input/tls-files';
+import { type Detail, renderDetails } from '@reeve/command/output/details';
+import { count, formatBytes, formatTime, withThousands } from '@reeve/command/output/format';
 
 const ANSWER_MS_MAX = 6_000;
 const NAMED_TASKS_MAX = 5;

@@ -1,8 +1,8 @@
 import { verifyBlobs } from '@reeve/sdk/following';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { count, formatBytes } from '../../output/format.ts';
-import { barStream, showProgress, showProgressLines } from '../../output/progress.ts';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count, formatBytes } from '@reeve/command/output/format';
+import { barStream, showProgress, showProgressLines } from '@reeve/command/output/progress';
 
 /** `reeve history verify`. */
 export async function verifyHistory(context: Context): Promise<ExitCode> {

@@ -1,11 +1,11 @@
 import type { NotifyStore, NotifyTarget } from '@reeve/console/notify';
 import { isNotifyUrl, listWebhookSecrets, WebhookKeyStore } from '@reeve/sdk/following';
-import { quote, usageError } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { ago } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { ago } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 
 /** Parsed options of `reeve notify secret`. */
 export interface RawSecret {

@@ -6,8 +6,8 @@ import type { CallOptions, Overview, Reeve } from '@reeve/sdk';
 import { buildOverview, getSession, surveyCluster } from '@reeve/sdk/following';
 import { listBlobProblems } from '@reeve/task-store';
 import { type BackupProblem, type BackupRecord, listBackupProblems, listOutboxProblems } from '@reeve/tasks';
-import { clientTls } from '../../input/tls-files.ts';
-import type { Settings } from '../../settings.ts';
+import { clientTls } from '@reeve/command/input/tls-files';
+import type { Settings } from '@reeve/command/settings';
 import type { OutboxStatus } from '../outbox/status.ts';
 
 const PROBLEMS_PER_CODE_MAX = 100;

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
-import { withEnvFile } from '../../input/env-file.ts';
-import { ALLOW_ANONYMOUS } from '../../input/listen-host.ts';
-import { port } from '../../input/numbers.ts';
-import { publicUrl } from '../../input/origin.ts';
-import type { RawServe } from '../../serve/config/load-config.ts';
-import { DATA_DIR } from '../../serve/data-layout.ts';
-import { withOutputOptions } from '../../settings.ts';
+import { withEnvFile } from '@reeve/command/input/env-file';
+import { ALLOW_ANONYMOUS } from '@reeve/command/input/listen-host';
+import { port } from '@reeve/command/input/numbers';
+import { publicUrl } from '@reeve/command/input/origin';
+import type { RawServe } from '@reeve/serve/config/load-config';
+import { DATA_DIR } from '@reeve/serve/data-layout';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve serve`: everything that a server runs, as one service. */
@@ -41,7 +41,7 @@ export function addServe(program: Command, act: Act): void {
     )
     .action((_raw, self: Command) =>
       act(self, async (context) => {
-        const { runServe } = await import('../../serve/run-serve.ts');
+        const { runServe } = await import('@reeve/serve/run-serve');
         return runServe(context, self.optsWithGlobals<RawServe>());
       }),
     );

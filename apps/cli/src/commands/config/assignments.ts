@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import { readJson } from '@reeve/base';
 import type { JsonValue } from '@reeve/configuration';
-import { quote, usageError } from '../../cli-error.ts';
-import { readArgument, readText } from '../../input/text-input.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { readArgument, readText } from '@reeve/command/input/text-input';
 
 /** How to interpret values on the command line. */
 export interface ValueForm {

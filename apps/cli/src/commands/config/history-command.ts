@@ -1,11 +1,11 @@
 import type { ConfigVersion } from '@reeve/configuration';
 import type { Command } from 'commander';
-import { nameArgument } from '../../completion/name-kinds.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { formatTime } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { nameArgument } from '@reeve/command/name-kinds';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { formatTime } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 import type { Act } from '../action.ts';
 import { withConfig, withSettingsAndExamples } from './config-access.ts';
 

@@ -1,11 +1,11 @@
 import type { ConfigRollouts, RolloutFollower, RolloutStatus } from '@reeve/configuration';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
-import { nameArgument } from '../../completion/name-kinds.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { count } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { nameArgument } from '@reeve/command/name-kinds';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 import type { Act } from '../action.ts';
 import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
 import { type RawStage, stageText, toStage, withStageOptions } from './stage-options.ts';

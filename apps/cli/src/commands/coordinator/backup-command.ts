@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import type { BackupFacts, BackupStream, CreatedBackup, VersionFences } from '@reeve/archive';
 import { formatZxid } from '@reeve/base';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withClient, withoutNamespace } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withIdentity, withOutputOptions } from '../../settings.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withIdentity, withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
 

@@ -1,14 +1,14 @@
 import { mkdir, readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { quote, refusal, usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { parseDestination, parseHosts, type RawBackups, withBackupOptions } from '../../input/cluster-options.ts';
-import { optionValue } from '../../input/option-value.ts';
-import { readTextSync } from '../../input/text-input.ts';
-import type { Output } from '../../output/output.ts';
-import { withOutputOptions } from '../../settings.ts';
+import { quote, refusal, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { parseDestination, parseHosts, type RawBackups, withBackupOptions } from '@reeve/command/input/cluster-options';
+import { optionValue } from '@reeve/command/input/option-value';
+import { readTextSync } from '@reeve/command/input/text-input';
+import type { Output } from '@reeve/command/output/output';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawInit extends RawBackups {
@@ -73,16 +73,16 @@ async function createFiles(output: Output, directory: string, raw: RawInit): Pro
   if (raw.restore) throw usageError('--restore requires --update', 'Add --update, or remove --restore.');
   if (raw.blobs === 'disk' && raw.database !== undefined)
     throw usageError('--blobs disk cannot be used with --database', 'Remove it: PostgreSQL keeps the large values.');
-  const { noteLocalBackups, readServeChoices } = await import('../../cluster/serve-choices.ts');
+  const { noteLocalBackups, readServeChoices } = await import('@reeve/hosts/serve-choices');
   const choices = await readServeChoices(raw);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if ((await readdir(directory)).length > 0) {
     const advice = 'Choose a new or empty directory, or pass --update to change its hosts.';
     throw refusal(`${directory} is not empty; its files may be in use`, advice);
   }
-  const { clusterFiles } = await import('../../cluster/cluster-files.ts');
-  const { addServeFiles, placeHistory } = await import('../../cluster/serve-files.ts');
-  const { writeClusterDirectory } = await import('../../cluster/cluster-directory.ts');
+  const { clusterFiles } = await import('@reeve/hosts/cluster-files');
+  const { addServeFiles, placeHistory } = await import('@reeve/hosts/serve-files');
+  const { writeClusterDirectory } = await import('@reeve/hosts/cluster-directory');
   const settingsOf = placeHistory(raw.hosts, raw);
   const files = addServeFiles(await clusterFiles(raw.hosts, directory), { ...choices, settingsOf });
   noteLocalBackups(output, raw);
@@ -102,9 +102,9 @@ async function updateFiles(output: Output, directory: string, raw: RawInit): Pro
       "Edit reeve.yaml or serve.env in each host's directory.",
     );
   }
-  const { updateCluster, writeUpdate } = await import('../../cluster/update-cluster.ts');
-  const { readClusterDirectory } = await import('../../cluster/cluster-directory.ts');
-  const { noteOutdatedCopies } = await import('../../cluster/serve-choices.ts');
+  const { updateCluster, writeUpdate } = await import('@reeve/hosts/update-cluster');
+  const { readClusterDirectory } = await import('@reeve/hosts/cluster-directory');
+  const { noteOutdatedCopies } = await import('@reeve/hosts/serve-choices');
   const before = await readClusterDirectory(directory);
   const after = await updateCluster(before, raw.hosts, raw);
   await noteOutdatedCopies(output, after);

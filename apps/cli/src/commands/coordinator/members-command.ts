@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { duration } from '../../input/duration.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { duration } from '@reeve/command/input/duration';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawChange {
@@ -10,7 +10,7 @@ interface RawChange {
 }
 
 const memberId = wholeNumber({ min: 1, max: 255 });
-const load = () => import('./members-actions.ts');
+const load = () => import('@reeve/hosts/members-actions');
 
 /** `reeve coordinator members`: lists and changes the members of the ensemble. */
 export function addCoordinatorMembers(coordinator: Command, act: Act): void {

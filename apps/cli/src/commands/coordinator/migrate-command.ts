@@ -1,16 +1,16 @@
 import type { AuthInfo, Client, ClientOptions } from '@reeve/client';
 import type { MigrateOptions } from '@reeve/migration';
 import type { Command } from 'commander';
-import { splitChroot } from '../../chroot.ts';
-import { CliError, interrupted, quote, usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { addIdentity } from '../../input/identities.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { clientTls, type TlsFiles } from '../../input/tls-files.ts';
+import { splitChroot } from '@reeve/command/chroot';
+import { CliError, interrupted, quote, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { addIdentity } from '@reeve/command/input/identities';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { clientTls, type TlsFiles } from '@reeve/command/input/tls-files';
 import { createLogger } from '../../logger.ts';
 import { comparisonLines, reportLines, shortcomings } from '../../output/migration.ts';
-import { withOutputOptions } from '../../settings.ts';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawMigrate {
@@ -158,7 +158,7 @@ async function runMigration(context: Context, raw: RawMigrate, [source, target]:
   const { output } = context;
   const isComparisonOnly = raw.dryRun && raw.verify;
   let exitCode: ExitCode = EXIT_CODES.ok;
-  const { barStream, showProgress } = await import('../../output/progress.ts');
+  const { barStream, showProgress } = await import('@reeve/command/output/progress');
   const progress = showProgress({ label: 'znodes scanned', total: 0, stream: barStream(output) });
   const options = await toMigrateOptions(context, raw, {
     source,

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { count } from '../../output/format.ts';
-import { withOutputOptions } from '../../settings.ts';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count } from '@reeve/command/output/format';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 const INSTALL = 'Run "reeve cluster apply", or copy each host\'s directory to its /etc/reeve.';
@@ -55,8 +55,8 @@ export function addRotate(program: Command, act: Act): void {
 
 async function runStep({ output }: Context, name: string, { run, next }: (typeof STEPS)[number]): Promise<ExitCode> {
   const [{ readClusterDirectory, writeClusterDirectory }, steps] = await Promise.all([
-    import('../../cluster/cluster-directory.ts'),
-    import('../../cluster/rotate-secrets.ts').then(
+    import('@reeve/hosts/cluster-directory'),
+    import('@reeve/hosts/rotate-secrets').then(
       ({ rotateCertificates, rotateAuthority, rotatePasswords, finishRotation }) => ({
         rotateCertificates,
         rotateAuthority,

@@ -1,27 +1,27 @@
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
-import { type Context, checkNamespace } from '../../context.ts';
-import type { ExitCode } from '../../exit-codes.ts';
-import { duration, sessionDuration } from '../../input/duration.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, checkNamespace } from '@reeve/command/context';
+import type { ExitCode } from '@reeve/command/exit-codes';
+import { duration, sessionDuration } from '@reeve/command/input/duration';
 import {
   type RawListenCertificate,
   readListenCertificate,
   resolveListenCertificate,
   toListenEnvironment,
   withListenCertificate,
-} from '../../input/listen-certificate.ts';
-import { parseMemory } from '../../input/memory.ts';
-import { port } from '../../input/numbers.ts';
-import { optionValue } from '../../input/option-value.ts';
+} from '@reeve/command/input/listen-certificate';
+import { parseMemory } from '@reeve/command/input/memory';
+import { port } from '@reeve/command/input/numbers';
+import { optionValue } from '@reeve/command/input/option-value';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 import { type RawResources, withResources } from '../../input/resources.ts';
-import { clientTls } from '../../input/tls-files.ts';
+import { clientTls } from '@reeve/command/input/tls-files';
 import { createLogger } from '../../logger.ts';
-import { instructions, toHealth } from '../../processes/parent.ts';
+import { instructions, toHealth } from '@reeve/command/processes/parent';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { identityEnvironment, withSettings } from '../../settings.ts';
+import { identityEnvironment, withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawAgent extends RawStart, RawResources, RawListenCertificate {

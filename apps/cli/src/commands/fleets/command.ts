@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { nameArgument } from '../../completion/name-kinds.ts';
-import type { Context } from '../../context.ts';
-import type { ExitCode } from '../../exit-codes.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { nameArgument } from '@reeve/command/name-kinds';
+import type { Context } from '@reeve/command/context';
+import type { ExitCode } from '@reeve/command/exit-codes';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { withAuthorOptions } from '../config/config-access.ts';
 import type { RawApply } from './apply-fleets.ts';

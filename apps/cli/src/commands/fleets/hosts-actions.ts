@@ -1,16 +1,16 @@
-import { waitForFleetWorkers } from '../../cluster/hosts/wait-for-workers.ts';
+import { waitForFleetWorkers } from '@reeve/hosts/deploy/wait-for-workers';
 import { formatDuration } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { type HostDrain, isDrained } from '@reeve/fleets';
 import type { StoredHost } from '@reeve/task-store/fleets';
 import { formatResources } from '@reeve/tasks/resources';
-import { CliError, quote } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { retryOnConflict } from '../../fleets/fleet-access.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { ago } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { CliError, quote } from '@reeve/command/cli-error';
+import { type Context, withClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { retryOnConflict } from '@reeve/command/fleet-access';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { ago } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 
 interface DrainRequest {
   readonly forMs: number | undefined;

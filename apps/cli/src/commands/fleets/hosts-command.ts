@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { nameArgument } from '../../completion/name-kinds.ts';
-import { duration } from '../../input/duration.ts';
-import { withSettings } from '../../settings.ts';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { duration } from '@reeve/command/input/duration';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawDrain {

@@ -1,12 +1,12 @@
-import { readClusterDirectory } from '../../cluster/cluster-directory.ts';
-import { adoptHosts } from '../../cluster/hosts/adopt-hosts.ts';
-import { applyHosts, previewHosts, restartInstalled } from '../../cluster/hosts/apply-hosts.ts';
-import { changeHosts, type HostChange } from '../../cluster/hosts/change-hosts.ts';
-import { Deployment, type DeploymentOptions } from '../../cluster/hosts/deployment.ts';
-import { type RestoreRequest, restoreHosts } from '../../cluster/hosts/restore-hosts.ts';
-import { noteLocalBackups, noteOutdatedCopies, readOwnVersion, readServeChoices } from '../../cluster/serve-choices.ts';
-import type { Context } from '../../context.ts';
-import type { RawBackups } from '../../input/cluster-options.ts';
+import { readClusterDirectory } from '@reeve/hosts/cluster-directory';
+import { adoptHosts } from '@reeve/hosts/deploy/adopt-hosts';
+import { applyHosts, previewHosts, restartInstalled } from '@reeve/hosts/deploy/apply-hosts';
+import { changeHosts, type HostChange } from '@reeve/hosts/deploy/change-hosts';
+import { Deployment, type DeploymentOptions } from '@reeve/hosts/deploy/deployment';
+import { type RestoreRequest, restoreHosts } from '@reeve/hosts/deploy/restore-hosts';
+import { noteLocalBackups, noteOutdatedCopies, readOwnVersion, readServeChoices } from '@reeve/hosts/serve-choices';
+import type { Context } from '@reeve/command/context';
+import type { RawBackups } from '@reeve/command/input/cluster-options';
 
 export type ClusterOptions = Omit<DeploymentOptions, 'version'>;
 

@@ -1,11 +1,11 @@
 import { type Command, Option } from 'commander';
-import { quote, usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES } from '../../exit-codes.ts';
-import { parseDestination, parseHost, parseHosts, withBackupOptions } from '../../input/cluster-options.ts';
-import { duration } from '../../input/duration.ts';
-import { optionValue } from '../../input/option-value.ts';
-import { withOutputOptions } from '../../settings.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { parseDestination, parseHost, parseHosts, withBackupOptions } from '@reeve/command/input/cluster-options';
+import { duration } from '@reeve/command/input/duration';
+import { optionValue } from '@reeve/command/input/option-value';
+import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { ClusterOptions } from './actions.ts';
 

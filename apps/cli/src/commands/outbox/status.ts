@@ -9,11 +9,11 @@ import {
   type OutboxReport,
   type OutboxState,
 } from '@reeve/tasks';
-import { CliError, quote } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES } from '../../exit-codes.ts';
-import { ago, withThousands } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { CliError, quote } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { ago, withThousands } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 
 export interface OutboxStatus extends OutboxState {
   readonly problems: readonly OutboxProblem[];

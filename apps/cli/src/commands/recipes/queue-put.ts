@@ -1,7 +1,7 @@
 import { addAbortSignal, type Readable } from 'node:stream';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readBytes } from '../../input/bytes-input.ts';
 import { servicePath } from '../../input/service-name.ts';
 import { textLines } from '../../input/text-lines.ts';

@@ -1,9 +1,9 @@
 import { formatDuration } from '@reeve/base';
 import { timeZone } from '@reeve/schedules';
 import type { Reeve } from '@reeve/sdk';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { renderTable } from '../../output/table.ts';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { renderTable } from '@reeve/command/output/table';
 import { formatLocalTime, renderTicks } from '../../output/ticks.ts';
 import { type Changed, changeEach } from '../change-each.ts';
 import { awaitTask } from '../tasks/await-task.ts';

@@ -1,15 +1,15 @@
 import { basename } from 'node:path';
 import { formatDuration } from '@reeve/base';
 import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
-import { type Context, withClient, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { inputName, isStandardInput } from '../../input/contents.ts';
+import { type Context, withClient, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { inputName, isStandardInput } from '@reeve/command/input/contents';
 import { readPerson } from '../../input/read-person.ts';
 import { readSchedules } from '../../input/schedule-file.ts';
-import { readText } from '../../input/text-input.ts';
-import { count } from '../../output/format.ts';
-import type { Output } from '../../output/output.ts';
-import { type Column, renderTable } from '../../output/table.ts';
+import { readText } from '@reeve/command/input/text-input';
+import { count } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
+import { type Column, renderTable } from '@reeve/command/output/table';
 
 /** The parsed flags of `reeve schedules apply`. */
 export interface RawApply {

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
-import { duration } from '../../input/duration.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
+import { duration } from '@reeve/command/input/duration';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { withTaskOptions } from '../tasks/task-options.ts';
 import { withWork } from '../tasks/work-options.ts';

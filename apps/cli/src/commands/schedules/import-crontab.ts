@@ -10,15 +10,15 @@ import {
   zoneName,
 } from '@reeve/schedules';
 import type { ApplyReport, ScheduleRequest } from '@reeve/sdk';
-import { CliError, usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { inputName, isStandardInput } from '../../input/contents.ts';
-import { userName } from '../../input/local-identity.ts';
-import { readText } from '../../input/text-input.ts';
-import { count } from '../../output/format.ts';
-import type { Output } from '../../output/output.ts';
-import { type Column, renderTable } from '../../output/table.ts';
+import { CliError, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { inputName, isStandardInput } from '@reeve/command/input/contents';
+import { userName } from '@reeve/command/input/local-identity';
+import { readText } from '@reeve/command/input/text-input';
+import { count } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
+import { type Column, renderTable } from '@reeve/command/output/table';
 import { type RawTaskOptions, toSubmitOptions } from '../tasks/task-options.ts';
 import { applyAll, printNotes, type RawApply, resultColumns, toApplyOptions } from './apply-schedules.ts';
 import { type RawPolicy, toPolicy } from './put-schedule.ts';

@@ -1,13 +1,13 @@
 import { timeZone as offsetsIn } from '@reeve/schedules';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withClient, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withClient, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { defined } from '../../input/defined.ts';
-import { readPayload } from '../../input/json-input.ts';
+import { readPayload } from '@reeve/command/input/json-input';
 import { readPerson } from '../../input/read-person.ts';
 import { readWorkflow, toWorkflowTask } from '../../input/workflow-file.ts';
-import type { Output } from '../../output/output.ts';
+import type { Output } from '@reeve/command/output/output';
 import { describeRule } from '../../output/rule.ts';
 import { renderTicks } from '../../output/ticks.ts';
 import { buildRequest } from '../tasks/submit-command.ts';

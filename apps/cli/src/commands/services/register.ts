@@ -10,9 +10,9 @@ import {
   type RegistrationOptions,
   tcpCheck,
 } from '@reeve/discovery';
-import { usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import type { Address } from '../../input/address.ts';
 import { parseAddress } from '../../input/address.ts';
 import type { Pairs } from '../../input/pairs.ts';

@@ -1,7 +1,7 @@
 import { endpointOf, Locality, Picker, type PolicyName, policyOf, type ServiceInstance, uriOf } from '@reeve/discovery';
-import { usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import type { Pairs } from '../../input/pairs.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 

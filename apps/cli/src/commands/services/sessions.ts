@@ -1,10 +1,10 @@
 import { Sessions } from '@reeve/discovery';
-import { type Context, requireNamespace } from '../../context.ts';
-import { clientTls } from '../../input/tls-files.ts';
-import { interruptible } from '../../processes/interruptible.ts';
+import { type Context, requireNamespace } from '@reeve/command/context';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { interruptible } from '@reeve/command/processes/interruptible';
 import { type RawStart, startService } from '../../processes/start-service.ts';
-import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
-import type { Settings } from '../../settings.ts';
+import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
+import type { Settings } from '@reeve/command/settings';
 
 /** The root znode of service discovery. */
 export function servicesRoot({ root }: Settings): string {

@@ -6,9 +6,9 @@ import {
   ServiceView,
   type ViewEvent,
 } from '@reeve/discovery';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import type { Output } from '../../output/output.ts';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { Output } from '@reeve/command/output/output';
 import { paintInstance } from './list.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 

@@ -1,10 +1,10 @@
 import type { CallOptions, TaskHandle, TaskReport, TaskStatus } from '@reeve/sdk';
 import { isOutputTruncated } from '@reeve/tasks/truncated-output';
-import type { Context } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { describeStatus, paintState } from '../../output/format.ts';
-import type { Output } from '../../output/output.ts';
-import { barStream, showTaskProgress } from '../../output/progress.ts';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { describeStatus, paintState } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
+import { barStream, showTaskProgress } from '@reeve/command/output/progress';
 import { explainEarlyExit } from './early-exit.ts';
 import { explainWaiting } from './explain-waiting.ts';
 
@@ -52,7 +52,7 @@ export async function awaitStatus(notes: Pick<Output, 'note'>, { task, wait }: A
   try {
     return await task.finished(wait);
   } catch (error) {
-    const { findUnusableKey } = await import('@reeve/sdk/encryption');
+    const { findUnusableKey } = await import('@reeve/sdk-core/encryption');
     const keyId = findUnusableKey(error);
     const status = keyId === undefined ? undefined : (await task.describe({ signal: wait.signal })).status;
     if (status === undefined) throw error;

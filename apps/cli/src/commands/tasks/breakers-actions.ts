@@ -1,10 +1,10 @@
 import { formatDuration } from '@reeve/base';
 import type { Breaker, BreakerSubject } from '@reeve/sdk';
 import { type BreakerTarget, describeOpenBreaker } from '@reeve/tasks';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { type Column, renderTable } from '../../output/table.ts';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { type Column, renderTable } from '@reeve/command/output/table';
 import { warnUnlessLoaded } from './handlers-actions.ts';
 
 export type Kind = BreakerTarget['kind'];

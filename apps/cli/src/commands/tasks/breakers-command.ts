@@ -1,7 +1,7 @@
 import { Argument, type Command } from 'commander';
-import { duration } from '../../input/duration.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { duration } from '@reeve/command/input/duration';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { Kind, RawBreaker } from './breakers-actions.ts';
 

@@ -1,7 +1,7 @@
 import type { DebounceOptions } from '@reeve/sdk';
 import { Option } from 'commander';
-import { usageError } from '../../cli-error.ts';
-import { duration } from '../../input/duration.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { duration } from '@reeve/command/input/duration';
 
 /** Parsed debounce flags. */
 export interface RawDebounce {

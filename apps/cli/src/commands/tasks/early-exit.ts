@@ -1,8 +1,8 @@
 import { codeOf, formatDuration } from '@reeve/base';
 import type { TaskHandle } from '@reeve/sdk';
-import { CliError } from '../../cli-error.ts';
-import { EXIT_CODES } from '../../exit-codes.ts';
-import { count } from '../../output/format.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { count } from '@reeve/command/output/format';
 
 /** A wait that timed out or was interrupted. */
 export interface EarlyExit {

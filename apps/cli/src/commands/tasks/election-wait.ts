@@ -1,4 +1,4 @@
-import type { ConnectWait, Context } from '../../context.ts';
+import type { ConnectWait, Context } from '@reeve/command/context';
 
 /** How long to wait for a leader election. Matches the default timeout of SDK operations. */
 const ELECTION_MS_MAX = 30_000;

@@ -1,9 +1,9 @@
 import type { EmitOptions, EventSubscription } from '@reeve/sdk';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { readPayload } from '../../input/json-input.ts';
-import { ago } from '../../output/format.ts';
-import { type Column, renderTable } from '../../output/table.ts';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { readPayload } from '@reeve/command/input/json-input';
+import { ago } from '@reeve/command/output/format';
+import { type Column, renderTable } from '@reeve/command/output/table';
 
 export interface EmitFlags extends Pick<EmitOptions, 'id' | 'idFor' | 'fairnessKey' | 'encryptionKeyId'> {
   readonly payload?: string;

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { duration } from '../../input/duration.ts';
+import { duration } from '@reeve/command/input/duration';
 import { addTag } from '../../input/pairs.ts';
-import { withSettings } from '../../settings.ts';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { EmitFlags } from './events-actions.ts';
 

@@ -1,7 +1,7 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
-import type { Output } from '../../output/output.ts';
+import type { Output } from '@reeve/command/output/output';
 
 /** Most tasks finish before the first poll. */
 const FIRST_POLL_MS = 1_000;

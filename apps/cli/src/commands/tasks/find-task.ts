@@ -1,7 +1,7 @@
 import type { FindQuery } from '@reeve/sdk';
-import { CliError, quote } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES } from '../../exit-codes.ts';
+import { CliError, quote } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
 
 /** `reeve tasks find`. */
 export async function findTask(context: Context, { unique, handler, workflow, scope }: FindQuery): Promise<undefined> {

@@ -1,10 +1,10 @@
 import type { HandlerSummary } from '@reeve/sdk/following';
 import { FAILURE_PERCENT_DEFAULT, toFailureRateKey } from '@reeve/tasks';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { renderTable } from '../../output/table.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { renderTable } from '@reeve/command/output/table';
 import { pausedFor, pauseEach, type RawPause, withEach } from './pause-actions.ts';
 import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';

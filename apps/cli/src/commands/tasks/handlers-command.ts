@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { quote, usageError } from '../../cli-error.ts';
-import { nameArgument } from '../../completion/name-kinds.ts';
-import { optionValue } from '../../input/option-value.ts';
-import { withSettings } from '../../settings.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { optionValue } from '@reeve/command/input/option-value';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawHandlerSettings } from './handlers-actions.ts';
 import type { RawPause } from './pause-actions.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { withSettings } from '../../settings.ts';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawKeySet } from './keys-actions.ts';
 import { concurrencyLimit, withRateOptions } from './rate-options.ts';

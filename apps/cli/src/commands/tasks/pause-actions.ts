@@ -1,10 +1,10 @@
 import type { Client } from '@reeve/client';
 import type { Pausable } from '@reeve/sdk/following';
 import type { Layout, QueuePause } from '@reeve/tasks';
-import { type Context, withClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { ago } from '../../output/format.ts';
+import { type Context, withClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { ago } from '@reeve/command/output/format';
 
 /** Parsed options of `reeve queues pause` and `reeve handlers pause`. */
 export interface RawPause {

@@ -1,12 +1,12 @@
 import { formatDuration } from '@reeve/base';
 import type { QueueReport } from '@reeve/sdk';
 import type { QueuePause } from '@reeve/tasks';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { withThousands } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { withThousands } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 import { pausedFor, withEach } from './pause-actions.ts';
 import { formatUpdate, rateColumns, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';

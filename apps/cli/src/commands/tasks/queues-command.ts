@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { duration } from '../../input/duration.ts';
-import { queueName } from '../../input/names.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { duration } from '@reeve/command/input/duration';
+import { queueName } from '@reeve/command/input/names';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
 import type { RawSet } from './queues-actions.ts';

@@ -1,9 +1,9 @@
 import type { Coordination } from '@reeve/client';
 import { readRateLimits, removeRateLimit, setRateLimit } from '@reeve/sdk/following';
 import { formatRate, type Layout, type Rate, type RateTarget } from '@reeve/tasks';
-import { usageError } from '../../cli-error.ts';
-import type { Context } from '../../context.ts';
-import { localIdentity } from '../../input/local-identity.ts';
+import { usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { localIdentity } from '@reeve/command/input/local-identity';
 import type { RawRate } from './rate-options.ts';
 
 /** The JSON fields of a rate limit. */

@@ -1,8 +1,8 @@
 import { parseRate, RATE_AMOUNT_MAX, type Rate } from '@reeve/tasks/rate';
 import type { Command } from 'commander';
-import { quote, usageError } from '../../cli-error.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { optionValue } from '../../input/option-value.ts';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { optionValue } from '@reeve/command/input/option-value';
 
 /** Parsed `--rate` and `--burst`. */
 export interface RawRate {

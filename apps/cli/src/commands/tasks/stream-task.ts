@@ -1,8 +1,8 @@
 import { type TaskEvent, taskIdOf } from '@reeve/sdk';
 import { formatValue } from '@reeve/tasks/value-text';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import type { Output } from '../../output/output.ts';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { Output } from '@reeve/command/output/output';
 
 export interface RawStreamTask {
   readonly name?: string;

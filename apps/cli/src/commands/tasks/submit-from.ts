@@ -1,12 +1,12 @@
 import { formatDuration } from '@reeve/base';
 import type { CallOptions, Outcome, Reeve, TaskHandle } from '@reeve/sdk';
-import { CliError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { countTasks, readTasks } from '../../input/lines.ts';
 import { openRepeatable, type RepeatableInput } from '../../input/repeatable-input.ts';
-import { count, paintState } from '../../output/format.ts';
-import { barStream, showProgress } from '../../output/progress.ts';
+import { count, paintState } from '@reeve/command/output/format';
+import { barStream, showProgress } from '@reeve/command/output/progress';
 import { explainEarlyExit } from './early-exit.ts';
 import { waitForElection } from './election-wait.ts';
 import { explainWaiting } from './explain-waiting.ts';

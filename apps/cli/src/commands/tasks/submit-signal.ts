@@ -1,9 +1,9 @@
 import type { Reeve, TaskHandle, TaskRequest } from '@reeve/sdk';
 import { Option } from 'commander';
-import { usageError } from '../../cli-error.ts';
+import { usageError } from '@reeve/command/cli-error';
 import { defined } from '../../input/defined.ts';
-import { readPayload } from '../../input/json-input.ts';
-import { localIdentity } from '../../input/local-identity.ts';
+import { readPayload } from '@reeve/command/input/json-input';
+import { localIdentity } from '@reeve/command/input/local-identity';
 
 /** Parsed `--signal*` options of `reeve submit`. */
 export interface RawSubmitSignal {

@@ -8,16 +8,16 @@ import {
   streamAttemptLog,
 } from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
-import { decryptRecord, type Keys, keepEncrypted } from '@reeve/sdk/encryption';
+import { decryptRecord, type Keys, keepEncrypted } from '@reeve/sdk-core/encryption';
 import { getSession } from '@reeve/sdk/following';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { findRecordedAttempt, isSuspended, splitAttempts } from '@reeve/tasks/resumptions';
-import { CliError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { fleetToken } from '../../fleets/fleet-access.ts';
-import { clientTls } from '../../input/tls-files.ts';
-import { count } from '../../output/format.ts';
+import { CliError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { fleetToken } from '@reeve/command/fleet-access';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { count } from '@reeve/command/output/format';
 import { LogPrinter } from '../../output/log-printer.ts';
 
 export interface RawTaskLogs {

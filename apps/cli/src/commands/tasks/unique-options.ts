@@ -1,8 +1,8 @@
 import type { UniqueOptions, UniqueThen } from '@reeve/sdk';
 import { Option } from 'commander';
-import { usageError } from '../../cli-error.ts';
+import { usageError } from '@reeve/command/cli-error';
 import { defined } from '../../input/defined.ts';
-import { duration } from '../../input/duration.ts';
+import { duration } from '@reeve/command/input/duration';
 
 const UNIQUE_THENS = ['join', 'refuse', 'replace'] as const satisfies readonly UniqueThen[];
 const UNIQUE_WHILES = ['unfinished', 'waiting'] as const satisfies readonly UniqueOptions['while'][];

@@ -1,10 +1,10 @@
 import type { SlotShare, TenantWeight } from '@reeve/sdk';
 import { isWeight, WEIGHT_RULE } from '@reeve/tasks';
-import { usageError } from '../../cli-error.ts';
-import { type Context, withReeve } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { localIdentity } from '../../input/local-identity.ts';
-import { type Column, renderTable } from '../../output/table.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { type Column, renderTable } from '@reeve/command/output/table';
 
 const WEIGHT_COLUMNS: readonly Column<TenantWeight>[] = [
   { head: 'TENANT', text: ({ fairnessKey }) => fairnessKey },

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { withSettings } from '../../settings.ts';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 const actions = () => import('./weights-actions.ts');

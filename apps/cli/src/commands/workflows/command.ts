@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
-import { deadlineDuration, duration } from '../../input/duration.ts';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
+import { deadlineDuration, duration } from '@reeve/command/input/duration';
 import { addTag } from '../../input/pairs.ts';
 import { retainOption } from '../../input/retain.ts';
-import { withSettings } from '../../settings.ts';
+import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { withRetryFlags } from '../tasks/retry-flags.ts';
 import type { RawRetryWorkflow, RawSubmitWorkflow } from './actions.ts';

@@ -1,9 +1,9 @@
 import { type Command, Option } from 'commander';
-import { nameArgument, nameOption } from '../../completion/name-kinds.ts';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { addAcl } from '../../input/access-list.ts';
-import { duration, sessionDuration } from '../../input/duration.ts';
-import { wholeNumber } from '../../input/numbers.ts';
-import { withSettings } from '../../settings.ts';
+import { duration, sessionDuration } from '@reeve/command/input/duration';
+import { wholeNumber } from '@reeve/command/input/numbers';
+import { withSettings } from '@reeve/command/settings';
 import { CONFLICT_CHOICES } from '../../znodes/conflict-choice.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawGet, RawLs, RawTree } from './read.ts';

@@ -1,9 +1,9 @@
 import { timeoutSignal } from '@reeve/base/timers';
-import { usageError } from '../../cli-error.ts';
-import { type Context, openClient } from '../../context.ts';
-import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { count } from '../../output/format.ts';
-import type { Output } from '../../output/output.ts';
+import { usageError } from '@reeve/command/cli-error';
+import { type Context, openClient } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
 import { type Change, Changes } from '../../znodes/changes.ts';
 import { dataLine, toDataText } from '../../znodes/data-text.ts';
 import { about } from '../../znodes/znode-error.ts';

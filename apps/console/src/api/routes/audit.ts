@@ -1,4 +1,4 @@
-import { LATEST_CHANGES } from '@reeve/sdk/audit';
+import { LATEST_CHANGES } from '@reeve/operations/audit';
 import {
   AUDIT_ACTIONS,
   AUDIT_CATEGORIES,

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { sleep } from '@reeve/base/timers';
 import type { TaskReport } from '@reeve/sdk';
-import type { Keys } from '@reeve/sdk/encryption';
+import type { Keys } from '@reeve/sdk-core/encryption';
 import { getSession } from '@reeve/sdk/following';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { splitAttempts } from '@reeve/tasks';

@@ -1,5 +1,5 @@
 import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
-import { findSubmitOnlyOption, listOptions } from '@reeve/sdk/options';
+import { findSubmitOnlyOption, listOptions } from '@reeve/sdk-core/options/task-options';
 import * as z from 'zod';
 import { maskedField, showSchedule, showSchedules } from '../../sensitive/reveal.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';

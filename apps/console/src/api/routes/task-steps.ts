@@ -1,4 +1,4 @@
-import { hasCiphertext } from '@reeve/sdk/encryption';
+import { hasCiphertext } from '@reeve/sdk-core/encryption';
 import { withSender } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { toSignalSender } from '../../audit/audit.ts';

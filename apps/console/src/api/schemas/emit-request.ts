@@ -1,4 +1,4 @@
-import { optionSchemas } from '@reeve/sdk/option-schemas';
+import { optionSchemas } from '@reeve/sdk-core/options/option-schemas';
 import * as z from 'zod';
 
 const { tags, fairnessKey, sensitive, encryptionKeyId } = optionSchemas;

@@ -1,4 +1,4 @@
-import { commandTaskSchema, handlerTaskSchema, optionSchemas } from '@reeve/sdk/option-schemas';
+import { commandTaskSchema, handlerTaskSchema, optionSchemas } from '@reeve/sdk-core/options/option-schemas';
 import * as z from 'zod';
 
 export const taskOptions = optionSchemas;

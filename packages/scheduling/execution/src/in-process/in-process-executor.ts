@@ -2,17 +2,17 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { RECORD_BYTES_MAX, SerializedValue, type TaskError } from '@reeve/tasks';
-import { type AttemptResult, serializeValue, toFailure } from '../attempt/attempt-result.ts';
-import { type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
-import type { AbortReason } from '../attempt/messages.ts';
-import { trackCurrentAttempt } from '../handler/current-attempt.ts';
-import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
-import { collectRunOptions } from '../handler/run-options.ts';
-import { type AbandonedStep, handlerNames, RunningAttempt } from '../handler/running-attempt.ts';
-import { StallWatch } from '../handler/stall-watch.ts';
-import { writeToWorkerLog } from '../handler/task-logger.ts';
+import { type AttemptResult, serializeValue, toFailure } from '@reeve/attempts/attempt/attempt-result';
+import { type AttemptSpec, toRunMessage } from '@reeve/attempts/attempt/attempt-spec';
+import type { AbortReason } from '@reeve/attempts/attempt/messages';
+import { trackCurrentAttempt } from '@reeve/attempts/handler/current-attempt';
+import { type HostedHandler, runHandler } from '@reeve/durable/hosts/run-handler';
+import { collectRunOptions } from '@reeve/durable/hosts/run-options';
+import { type AbandonedStep, handlerNames, RunningAttempt } from '@reeve/attempts/handler/running-attempt';
+import { StallWatch } from '@reeve/attempts/handler/stall-watch';
+import { writeToWorkerLog } from '@reeve/attempts/handler/task-logger';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
-import { serveRequest } from '../pool/serve-request.ts';
+import { serveRequest } from '@reeve/attempts/attempt/serve-request';
 
 export interface InProcessOptions {
   readonly handlers: ReadonlyMap<string, HostedHandler>;

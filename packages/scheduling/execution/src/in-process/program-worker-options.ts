@@ -1,4 +1,4 @@
-import type { Handler, HandlerParts, WorkerParts } from '@reeve/sdk/handlers';
+import type { Handler, HandlerParts, WorkerParts } from '@reeve/sdk-core/handlers';
 
 export type { ProgramWorker, RunningWorker, WorkerReport } from '../worker/running-worker.ts';
 

@@ -6,19 +6,19 @@ import {
   resolveSecurity,
   resolveTarget,
   translateError,
-} from '@reeve/sdk/connecting';
-import { openKeyring } from '@reeve/sdk/encryption';
+} from '@reeve/sdk-core/connecting';
+import { openKeyring } from '@reeve/sdk-core/encryption';
 import {
   type FailedAttempt,
   type HandlerFunction,
   type RunContext,
   StepFailedError,
   type WorkerDefinition,
-} from '@reeve/sdk/handlers';
-import { warnOnce } from '@reeve/sdk/in-handler';
-import { abortError } from '../attempt/attempt-result.ts';
-import { type HostedHandler, isThenable } from '../handler/run-handler.ts';
-import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
+} from '@reeve/sdk-core/handlers';
+import { warnOnce } from '@reeve/sdk-core/in-handler';
+import { abortError } from '@reeve/attempts/attempt/attempt-result';
+import { type HostedHandler, isThenable } from '@reeve/durable/hosts/run-handler';
+import { logHookFailure, WorkerHooks } from '@reeve/durable/hosts/worker-hooks';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';

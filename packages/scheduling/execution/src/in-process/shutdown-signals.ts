@@ -1,5 +1,5 @@
-import { findNextShutdown, type NextShutdown } from '@reeve/sdk/connecting';
-import { type AttemptResult, excuseAfterSignal } from '../attempt/attempt-result.ts';
+import { findNextShutdown, type NextShutdown } from '@reeve/sdk-core/connecting';
+import { type AttemptResult, excuseAfterSignal } from '@reeve/attempts/attempt/attempt-result';
 
 /** The workers that are draining after a signal. The process exits when the last one is done. */
 const draining = new Set<ShutdownSignals>();

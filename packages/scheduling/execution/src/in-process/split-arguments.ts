@@ -1,6 +1,6 @@
-import { ReeveError } from '@reeve/sdk/connecting';
-import { defineWorker, handlersOf, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk/handlers';
-import { requireKnownOptions } from '@reeve/sdk/in-handler';
+import { ReeveError } from '@reeve/sdk-core/connecting';
+import { defineWorker, handlersOf, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk-core/handlers';
+import { requireKnownOptions } from '@reeve/sdk-core/in-handler';
 import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
 
 /** The arguments of `runWorker()`, separated into what to run and how to run it. */

@@ -1,7 +1,7 @@
 import { SerializedValue } from '@reeve/tasks';
-import { type AttemptResult, abortError, toFailure } from '../attempt/attempt-result.ts';
-import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { AbortReason } from '../attempt/messages.ts';
+import { type AttemptResult, abortError, toFailure } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { AbortReason } from '@reeve/attempts/attempt/messages';
 
 /** Turns the attempts of a bundle into one, so that executors need not know bundles, and its result back into theirs. */
 export class BundleAttempts {

@@ -14,8 +14,8 @@ import {
   type SubscriptionOffer,
   type Work,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { HandlerRunOptions, RunOptionsByHandler } from '../handler/run-options.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { HandlerRunOptions, RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 
 type HandlerWork = Extract<Work, { readonly kind: 'handler' }>;
 

@@ -1,4 +1,4 @@
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 
 /** `withheld`: the attempt must not start, because its assignment is gone or cancelled. */
 export type StartAnswer = 'announced' | 'withheld';

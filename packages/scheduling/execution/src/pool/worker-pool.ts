@@ -1,6 +1,6 @@
-import type { AttemptResult } from '../attempt/attempt-result.ts';
-import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { AbortReason } from '../attempt/messages.ts';
+import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { AbortReason } from '@reeve/attempts/attempt/messages';
 import type { HandlerCatalog } from './handler-catalog.ts';
 import type { StartAnswer } from './start-gate.ts';
 

@@ -6,10 +6,10 @@ import {
   notDurableFailure,
   reassignedResult,
   timeoutError,
-} from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { AbortReason } from '../attempt/messages.ts';
-import type { RunOptionsByHandler } from '../handler/run-options.ts';
+} from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { AbortReason } from '@reeve/attempts/attempt/messages';
+import type { RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 import { HandlerCatalog } from '../pool/handler-catalog.ts';
 import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
 import { diffPoll, type FencesByTask } from './poll-diff.ts';

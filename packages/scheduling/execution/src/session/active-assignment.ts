@@ -22,7 +22,7 @@ import {
   type TaskId,
   type WorkerOrigin,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import type { EndedAttempt } from './log-completion.ts';
 import type { OutputRecorder } from './output-recorder.ts';

@@ -1,5 +1,5 @@
 import { messageOf } from '@reeve/base';
-import type { NodeCipher } from '@reeve/sdk/encryption';
+import type { NodeCipher } from '@reeve/sdk-core/encryption';
 import type { AssignedTask } from '@reeve/task-store';
 import {
   type Assignment,
@@ -11,9 +11,9 @@ import {
   type WorkerOrigin,
 } from '@reeve/tasks';
 import { hasWrongKey } from '@reeve/tasks/encrypted';
-import { abortError, toFailure } from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import { decryptInputs } from '../encryption/decrypt-inputs.ts';
+import { abortError, toFailure } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import { decryptInputs } from '@reeve/attempts/values/decrypt-inputs';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, isWorkflow, toActiveAssignment, validateAssignment } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';

@@ -3,7 +3,7 @@ import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination, Watch, WatchedEvent, Znode } from '@reeve/client';
 import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store';
 import type { Assignment, RecordResult, TaskId } from '@reeve/tasks';
-import { retryBackoff } from '../retry-backoff.ts';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { ActiveAssignment } from './active-assignment.ts';
 
 /** Events that arrive while this many reads are in flight join the next read. */

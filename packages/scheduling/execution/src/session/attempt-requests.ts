@@ -9,11 +9,11 @@ import {
   type StreamWrite,
   type TaskId,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
-import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { OutputPiece, SaveAnswer } from '@reeve/attempts/attempt/messages';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import type { StartAnswer } from '../pool/start-gate.ts';
-import { retryBackoff } from '../retry-backoff.ts';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { StreamWriter } from '../streams/stream-writer.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';

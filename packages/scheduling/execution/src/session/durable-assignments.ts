@@ -14,13 +14,13 @@ import {
   type Layout,
   type WakeConditions,
 } from '@reeve/tasks';
-import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { DurableAnswer, DurableRequest } from '../durable-rpc/durable-messages.ts';
-import { DurableServer } from '../durable-rpc/durable-server.ts';
-import { WakeWaiter, type WakeWaiterOptions } from '../durable-rpc/wake-waiter.ts';
+import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
+import { DurableServer } from '../journals/durable-server.ts';
+import { WakeWaiter, type WakeWaiterOptions } from '../journals/wake-waiter.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
-import { JournalValues } from '../values/journal-values.ts';
+import { JournalValues } from '@reeve/attempts/values/journal-values';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { Lateness } from './lateness.ts';
 import { prepareRestart } from './prepare-restart.ts';

@@ -9,8 +9,8 @@ import {
   type TaskId,
   type WorkerOrigin,
 } from '@reeve/tasks';
-import { abortError, type Failure, toFailure, toSuspension } from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { StreamWriter } from '../streams/stream-writer.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, toAttempt, toAttemptReport } from './active-assignment.ts';

@@ -10,7 +10,7 @@ import {
   toAncestorDeadlock,
   type WakeConditions,
 } from '@reeve/tasks';
-import { retryBackoff } from '../retry-backoff.ts';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 
 export interface SuspensionGateOptions {
   readonly client: Coordination;

@@ -8,7 +8,7 @@ import {
   type TaskError,
   toProtection,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 
 /** Gives an assigned task the default options of its handler, unless its submitter set them. */

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { CodedError } from '@reeve/base';
 import { BlobClient, BlobWaits } from '@reeve/task-store';
 import { type AttemptResult, Layout, toWorkerOrigin, type WorkerOrigin, type WorkerRecord } from '@reeve/tasks';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { StreamWriter } from '../streams/stream-writer.ts';
 import { AttemptValues } from '../values/attempt-values.ts';
 import { AssignmentIntake } from './assignment-intake.ts';

@@ -3,7 +3,7 @@ import { sleep } from '@reeve/base/timers';
 import { type Coordination, MULTI_BYTES_TARGET, type TransactionPart } from '@reeve/client';
 import { addBucket, failedMultiPart, measureParts } from '@reeve/task-store';
 import { type Layout, STREAM_TAKEN, type StreamFailure, type StreamWrite } from '@reeve/tasks';
-import { retryBackoff } from '../retry-backoff.ts';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { ActiveAssignment } from '../session/active-assignment.ts';
 import { TaskStream } from './task-stream.ts';
 

@@ -10,8 +10,8 @@ import {
   type TaskId,
   withInput,
 } from '@reeve/tasks';
-import { type AttemptResult, failed } from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
+import { type AttemptResult, failed } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 
 /** Leaves room for the other fields of a status. */
 const RESULT_INLINE_MAX = RECORD_BYTES_MAX - 1024;

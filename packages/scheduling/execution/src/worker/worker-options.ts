@@ -3,7 +3,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { CodedError, type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls, Coordination, SessionKey } from '@reeve/client';
 import { START_TIMEOUT_MS } from '@reeve/client/retry-start';
-import { type EncryptionOptions, type NodeKeyring, openKeyring } from '@reeve/sdk/encryption';
+import { type EncryptionOptions, type NodeKeyring, openKeyring } from '@reeve/sdk-core/encryption';
 import {
   type DeviceIds,
   hasStrayBlank,
@@ -17,9 +17,9 @@ import {
   VALUE_BYTES_MAX,
   type WorkerLiveSettings,
 } from '@reeve/tasks';
-import type { AttemptResult } from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { OutputPiece } from '../attempt/messages.ts';
+import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { OutputPiece } from '@reeve/attempts/attempt/messages';
 import { findReleaseProblem, withReleaseVariable } from './worker-release.ts';
 
 /** An attempt whose result was recorded. */

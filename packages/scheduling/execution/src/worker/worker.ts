@@ -13,8 +13,8 @@ import {
   WorkerStore,
 } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
-import { wasInterrupted } from '../attempt/attempt-result.ts';
-import type { AttemptRequests } from '../attempt/attempt-spec.ts';
+import { wasInterrupted } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptRequests } from '@reeve/attempts/attempt/attempt-spec';
 import { encryptResult } from '../encryption/encrypt-records.ts';
 import { encryptRequests } from '../encryption/encrypt-requests.ts';
 import type { AttemptPool } from '../pool/attempt-pool.ts';

@@ -1,5 +1,5 @@
 import { measureJson } from '@reeve/base';
-import type { BroadcastHosts, ChildRequest } from '@reeve/sdk/in-handler';
+import type { BroadcastHosts, ChildRequest } from '@reeve/sdk-core/in-handler';
 import {
   FAN_OUT_ITEMS_MAX,
   HOST_LABEL,
@@ -9,9 +9,9 @@ import {
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { type FanOutRun, StepLinks, type TaskTemplate, taskKey } from '@reeve/workflows';
-import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
-import type { SaveAnswer } from '../attempt/messages.ts';
-import { describeThrown } from '../attempt/task-error.ts';
+import { type AttemptResult, abortError, failed } from '@reeve/attempts/attempt/attempt-result';
+import type { SaveAnswer } from '@reeve/attempts/attempt/messages';
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
 import { type Absences, type HostWatchOptions, watchHosts } from './host-watch.ts';

@@ -1,6 +1,6 @@
-import type { BroadcastHosts } from '@reeve/sdk/in-handler';
-import type { Journal } from '../durable/journal.ts';
-import type { Suspender } from '../durable/suspender.ts';
+import type { BroadcastHosts } from '@reeve/sdk-core/in-handler';
+import type { Journal } from '@reeve/attempts/journal/journal';
+import type { Suspender } from '@reeve/durable/engine/suspender';
 
 const INTERVAL_MS_MIN = 1_000;
 const INTERVAL_MS_MAX = 300_000;

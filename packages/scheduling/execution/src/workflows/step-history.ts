@@ -1,4 +1,4 @@
-import type { LeftWork, StepTask } from '@reeve/sdk/child-tasks';
+import type { LeftWork, StepTask } from '@reeve/sdk-core/children/child-tasks';
 import { type ChildLink, readSubmitRun, type TaskId } from '@reeve/tasks';
 import type { RetryingRequester } from './retrying-requester.ts';
 import type { RunLog } from './run-log.ts';

@@ -1,7 +1,7 @@
 import { type Deferred, deferred, ignoreCodes } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
-import type { StepPlacement, StepTask } from '@reeve/sdk/child-tasks';
-import { type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
+import type { StepPlacement, StepTask } from '@reeve/sdk-core/children/child-tasks';
+import { type ChildRequest, ReeveError } from '@reeve/sdk-core/in-handler';
 import {
   type ChildLink,
   findCanceller,
@@ -17,7 +17,7 @@ import {
   withOpenUndo,
 } from '@reeve/tasks';
 import { readKeyStep, type TaskTemplate } from '@reeve/workflows';
-import { CANCELLATION_NOTICE_MS } from '../handler/cancellation-notice.ts';
+import { CANCELLATION_NOTICE_MS } from '@reeve/attempts/handler/cancellation-notice';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 import type { RunLog } from './run-log.ts';

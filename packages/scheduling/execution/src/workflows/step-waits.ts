@@ -1,9 +1,9 @@
 import type { FamilyRecord, JournalEntry, TaskId } from '@reeve/tasks';
 import { hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
-import { DurableWaits, toInterrupted } from '../durable/durable-waits.ts';
-import type { Journal } from '../durable/journal.ts';
-import { JournalEntries } from '../durable/journal-entries.ts';
-import type { Suspender } from '../durable/suspender.ts';
+import { DurableWaits, toInterrupted } from '@reeve/durable/calls/durable-waits';
+import type { Journal } from '@reeve/attempts/journal/journal';
+import { JournalEntries } from '@reeve/durable/journal/journal-entries';
+import type { Suspender } from '@reeve/durable/engine/suspender';
 import type { RetryingRequester } from './retrying-requester.ts';
 
 export interface StepWaitsOptions {

@@ -18,7 +18,7 @@ import {
   type UndoPair,
   type Workflow,
 } from '@reeve/workflows';
-import { describeThrown } from '../attempt/task-error.ts';
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { fanOut } from './fan-out.ts';
 import { failedToStart, type RunLog, type TaskFailure } from './run-log.ts';
 import { orUndefined } from './step-reuse.ts';

@@ -44,10 +44,10 @@ import {
   type WorkflowRun,
   WorkflowState,
 } from '@reeve/workflows';
-import { type AttemptResult, abortError } from '../attempt/attempt-result.ts';
-import { describeThrown } from '../attempt/task-error.ts';
-import type { Journal } from '../durable/journal.ts';
-import type { Suspender } from '../durable/suspender.ts';
+import { type AttemptResult, abortError } from '@reeve/attempts/attempt/attempt-result';
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
+import type { Journal } from '@reeve/attempts/journal/journal';
+import type { Suspender } from '@reeve/durable/engine/suspender';
 import { fanOut } from './fan-out.ts';
 import { IdleTasks } from './idle-tasks.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';

@@ -8,13 +8,13 @@ import {
   timeoutError,
   toFailure,
   toSuspension,
-} from '../attempt/attempt-result.ts';
-import type { AttemptSpec } from '../attempt/attempt-spec.ts';
-import type { AbortReason } from '../attempt/messages.ts';
-import { describeThrown } from '../attempt/task-error.ts';
-import { Suspender } from '../durable/suspender.ts';
-import { DurableClient } from '../durable-rpc/durable-client.ts';
-import { clampFraction, toProgressNote } from '../handler/progress-reporter.ts';
+} from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { AbortReason } from '@reeve/attempts/attempt/messages';
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
+import { Suspender } from '@reeve/durable/engine/suspender';
+import { DurableClient } from '@reeve/attempts/journal/durable-client';
+import { clampFraction, toProgressNote } from '@reeve/attempts/handler/progress-reporter';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';

@@ -1,7 +1,7 @@
 import { isRecord } from '@reeve/base';
-import type { SaveAnswer } from '../attempt/messages.ts';
-import type { Journal } from '../durable/journal.ts';
-import type { Suspender } from '../durable/suspender.ts';
+import type { SaveAnswer } from '@reeve/attempts/attempt/messages';
+import type { Journal } from '@reeve/attempts/journal/journal';
+import type { Suspender } from '@reeve/durable/engine/suspender';
 
 export interface WorkflowTimerOptions {
   readonly journal: Pick<Journal, 'now' | 'wait'>;

@@ -1,2 +1,0 @@
-// The reeve command.
-export {};

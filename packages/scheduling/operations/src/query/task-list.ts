@@ -1,0 +1,204 @@
+import { chunk } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import type { IndexFilter, TaskIndex } from '@reeve/task-index';
+import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import { childTime } from '@reeve/sdk-core/children/child-id';
+import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { decryptReport } from '@reeve/sdk-core/encryption/tasks';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import { BUCKET_GROUPS, MatchingTasks } from './matching-tasks.ts';
+import type { WholeRecords } from '@reeve/sdk-core/waiting/read-unread';
+import type { TaskFilter, TaskState } from '@reeve/sdk-core/results/task-filter';
+
+/** Filters and pagination for `reeve.list()`. */
+export interface ListOptions extends TaskFilter, PageOptions {
+  /** Filter by state. */
+  readonly state?: TaskState | undefined;
+  /** Filter by queue. */
+  readonly queue?: string | undefined;
+  /** Filter by parent task. */
+  readonly parent?: TaskId | undefined;
+  /** Filter by tags; all must match. */
+  readonly tags?: Tags | undefined;
+  /** Only tasks submitted at or after this time, as a `Date` or in milliseconds since the epoch. */
+  readonly since?: Date | number | undefined;
+}
+
+/** Selects a page of a list. */
+export interface PageOptions {
+  /** The page size, from 1 to 1000. Defaults to 50. */
+  readonly limit?: number | undefined;
+  /** The pagination cursor: `next` from the previous page. */
+  readonly before?: TaskId | undefined;
+}
+
+/** A task in a list. */
+export interface TaskSummary {
+  readonly taskId: TaskId;
+  readonly state: TaskState;
+  /** If the spec cannot be decoded, this is absent and `problem` has the reason. */
+  readonly spec?: TaskSpec;
+  /** Present once the task has finished. */
+  readonly status?: TaskStatus;
+  /** Present while the task is running. */
+  readonly workerId?: string;
+  readonly problem?: string;
+  /** Present if the task exists only in history. */
+  readonly archived?: true;
+}
+
+/** A page of tasks, newest first. */
+export interface TaskPage {
+  readonly tasks: readonly TaskSummary[];
+  /** Pass this as `before` to get the next page. Absent on the last page. */
+  readonly next?: TaskId;
+  /** Present if history was unreachable, so that archived tasks are missing from this page. */
+  readonly incomplete?: { readonly code: 'history_unavailable'; readonly message: string };
+}
+
+/** The maximum number of tasks to scan for one page. If that is reached, the page has a `next` cursor. */
+const SCANNED_MAX = 10_000;
+export const LIMIT_DEFAULT = 50;
+const LIMIT_MAX = 1_000;
+/** The most tasks per read. */
+const READ_BATCH = 200;
+
+/** A request for one page. */
+export interface PageQuery extends PageOptions {
+  readonly filter: IndexFilter;
+}
+
+export async function decryptPage(connection: ReconnectingClient, page: TaskPage): Promise<TaskPage> {
+  const decrypt = (task: TaskSummary) =>
+    task.spec?.encryptionKeyId === undefined ? task : decryptReport(connection, task);
+  return { ...page, tasks: await Promise.all(page.tasks.map(decrypt)) };
+}
+
+/** Lists tasks by scanning the buckets, without involving a master. */
+export class TaskLister {
+  readonly #query: PageQuery;
+  readonly #matching: MatchingTasks;
+
+  constructor(session: ReeveSession, query: PageQuery) {
+    this.#query = query;
+    this.#matching = new MatchingTasks(session, query.filter);
+  }
+
+  /** Returns one page of matching tasks, newest first. */
+  async page(client: Coordination, request: RequestOptions): Promise<TaskPage> {
+    const limit = checkedLimit(this.#query.limit ?? LIMIT_DEFAULT);
+    const taskIds = await this.#newestIds(client, request);
+    const tasks: TaskSummary[] = [];
+    for await (const task of this.#readMatches(client, taskIds, request)) {
+      if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
+      tasks.push(task);
+    }
+    return { tasks, ...(taskIds.length === SCANNED_MAX ? nextAfter(taskIds.at(-1)) : {}) };
+  }
+
+  async *#readMatches(
+    client: Coordination,
+    taskIds: readonly TaskId[],
+    request: RequestOptions,
+  ): AsyncGenerator<TaskSummary> {
+    for (const batch of chunk(taskIds, READ_BATCH)) {
+      let unread = await this.#matching.dropOtherOutcomes(client, batch, request);
+      while (unread.length > 0) {
+        const { index, records } = await this.#matching.readFirst(client, unread, request);
+        unread = unread.slice(records.size);
+        yield* this.#listMatches(index, records);
+      }
+    }
+  }
+
+  /** Finds the newest candidate ids without reading any task. */
+  async #newestIds(client: Coordination, request: RequestOptions): Promise<readonly TaskId[]> {
+    const newest = new Newest(this.#query);
+    if (this.#query.filter.state?.every((state) => state === 'running')) {
+      newest.add((await this.#matching.readRunning(client, request)).keys());
+    } else {
+      for (const names of BUCKET_GROUPS) newest.add((await this.#matching.preselect(client, names, request)).taskIds);
+    }
+    return newest.take();
+  }
+
+  #listMatches(index: TaskIndex, records: WholeRecords): readonly TaskSummary[] {
+    const matches = new Set(index.ids(this.#query.filter));
+    return [...records].flatMap(([taskId, { spec, status }]): readonly TaskSummary[] => {
+      const task = matches.has(taskId) ? index.get(taskId) : undefined;
+      if (task === undefined) return [];
+      const problem = [spec, status].find((record) => record.kind === 'unreadable')?.error.message;
+      return [
+        {
+          taskId,
+          state: task.state,
+          ...(spec.kind === 'found' && { spec: spec.value }),
+          ...(status.kind === 'found' && { status: status.value }),
+          ...(task.state === 'running' && task.worker && { workerId: task.worker.workerId }),
+          ...(problem !== undefined && { problem }),
+        },
+      ];
+    });
+  }
+}
+
+/** A rank prefix that sorts after every character of an id. */
+const FIRST = '~';
+
+/**
+ * Keeps the newest ids; ids sort by creation time. When listing children, ids with the timestamp of a child (`childId`)
+ * rank first, so they are found however many tasks were submitted since.
+ */
+class Newest {
+  readonly #before: string | undefined;
+  readonly #parent: TaskId | undefined;
+  #ranks: string[] = [];
+
+  constructor({ before, filter }: PageQuery) {
+    const parent = findOnlyParent(filter);
+    this.#parent = parent;
+    this.#before = before && rankTask(before, parent);
+  }
+
+  add(taskIds: Iterable<TaskId>): void {
+    for (const taskId of taskIds) {
+      // A child is younger than its parent.
+      if (this.#parent !== undefined && taskId <= this.#parent) continue;
+      const rank = rankTask(taskId, this.#parent);
+      if (this.#before === undefined || rank < this.#before) this.#ranks.push(rank);
+    }
+    if (this.#ranks.length > 2 * SCANNED_MAX) this.#ranks = this.#newest();
+  }
+
+  take(): readonly TaskId[] {
+    return this.#newest().map((rank) => rank.replace(FIRST, '') as TaskId);
+  }
+
+  #newest(): string[] {
+    return this.#ranks.sort().reverse().slice(0, SCANNED_MAX);
+  }
+}
+
+/** Returns the sort key of a task in a list. */
+export function rankTask(taskId: TaskId, parent: TaskId | undefined): string {
+  return parent !== undefined && taskIdTime(taskId) === childTime(parent) ? `${FIRST}${taskId}` : taskId;
+}
+
+/** Returns the parent, if a filter lists the children of one task. */
+export function findOnlyParent({ parent }: IndexFilter): TaskId | undefined {
+  return parent?.length === 1 ? (parent[0] as TaskId) : undefined;
+}
+
+function nextAfter(taskId: TaskId | undefined): { readonly next?: TaskId } {
+  return taskId === undefined ? {} : { next: taskId };
+}
+
+function checkedLimit(limit: number): number {
+  if (Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX) return limit;
+  throw new ReeveError(
+    { code: 'invalid_argument' },
+    `Invalid \`limit\` ${quoteValue(limit)}: expected an integer between 1 and ${LIMIT_MAX}.`,
+  );
+}

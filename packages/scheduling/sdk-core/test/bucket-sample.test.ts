@@ -1,0 +1,24 @@
+import { expect, test } from '@jest/globals';
+import { type BucketSize, sampleBuckets } from '../src/waiting/bucket-sample.ts';
+
+const size = (name: string, asked: number, finished: number): BucketSize => ({ name, asked, finished });
+const unfinished = {
+  count: ({ asked, finished }: BucketSize) => asked - finished,
+  cost: ({ asked }: BucketSize) => asked / 100,
+};
+
+test.each<[string, readonly BucketSize[], readonly string[], number]>([
+  ['where there is little, all that has any', [size('a', 9, 2), size('b', 50, 50), size('c', 9, 8)], ['a', 'c'], 1],
+  [
+    'where there is much, as many as may be looked at',
+    [size('a', 60, 40), size('b', 40, 20), size('c', 40, 0)],
+    ['a', 'b'],
+    2,
+  ],
+  ['where one has more than that, that one', [size('a', 500, 250), size('b', 500, 250)], ['a'], 2],
+  ['where there is nothing, none', [size('a', 5, 5)], [], 1],
+])('%s', (_, sizes, names, factor) => {
+  const sample = sampleBuckets(sizes, unfinished);
+  expect([...sample.names]).toEqual(names);
+  expect(sample.factor).toBe(factor);
+});

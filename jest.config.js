@@ -53,8 +53,25 @@ const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.t
 /** Slow tests of other projects' clients and servers, and of the Python and Go workers. */
 const THIRD_PARTY = [
   ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
-  ...['migration', 'roles', 'same-answers', 'oauth2-proxy', 'kubernetes/helm', 'languages', 'languages-values', 's3'],
-  ...['backup-stores', 'minio', 'http-runtimes', 'nextjs', 'outbox', 'outbox-chaos', 'single-sign-on'],
+  ...[
+    'migration',
+    'roles',
+    'client/same-answers',
+    'web/oauth2-proxy',
+    'kubernetes/helm',
+    'languages',
+    'languages-values',
+    'storage/s3',
+  ],
+  ...[
+    'storage/backup-stores',
+    'storage/minio',
+    'web/http-runtimes',
+    'web/nextjs',
+    'outbox/outbox',
+    'outbox/outbox-chaos',
+    'web/single-sign-on',
+  ],
 ].map((name) => `test/interop/${name}.test.ts`);
 
 /** Slow tests of details with real processes. Each of their features keeps a test of its wiring in CI. */
@@ -63,10 +80,32 @@ const DETAILS = Object.entries({
   'e2e/chaos': ['chaos'],
   'e2e/cli': ['live-settings', 'secrets', 'serve-details', 'shell-completion', 'slow-start', 'up-processes', 'windows'],
   'e2e/console': [
-    ...['console-command', 'console-gaps', 'console-links', 'console-logs', 'console-pages', 'console-survival'],
-    ...['console-events', 'console-tabs', 'console-tokens', 'detail-pages', 'notify', 'run-page', 'workflow-pages'],
-    ...['every-action', 'failed-reads', 'http-contract', 'long-runs', 'rights-pages', 'sensitive-details'],
-    ...['finding-pages', 'problem-pages', 'tls-sign-in'],
+    ...[
+      'console-command',
+      'pages/console-gaps',
+      'access/console-links',
+      'console-logs',
+      'pages/console-pages',
+      'pages/console-survival',
+    ],
+    ...[
+      'console-events',
+      'pages/console-tabs',
+      'access/console-tokens',
+      'pages/detail-pages',
+      'notify',
+      'pages/run-page',
+      'pages/workflow-pages',
+    ],
+    ...[
+      'pages/every-action',
+      'pages/failed-reads',
+      'http-contract',
+      'pages/long-runs',
+      'access/rights-pages',
+      'sensitive-details',
+    ],
+    ...['pages/finding-pages', 'problem-pages', 'access/tls-sign-in'],
   ],
   'e2e/coordinator': ['backup', 'membership', 'memory-full', 'migrate-tasks', 'restore-ensemble'],
   'e2e/deployment': [
@@ -105,12 +144,42 @@ const DETAILS = Object.entries({
   ],
   'e2e/workers': ['ordinary-project', 'stopping', 'worker'],
   interop: [
-    'blob-waits',
-    ...['client-session', 'collections', 'counter-contention', 'discovery', 'ensemble-admin', 'history'],
-    ...['configuration', 'conformance-reeve', 'languages-roles', 'locks', 'membership', 'mirrors', 'outbox-guide'],
-    ...['client-watches', 'four-letter-words', 'languages-page', 'migration-guide', 'partitioner', 'sasl', 'tls'],
-    ...['durable', 'history-postgres', 'large-values', 'nginx', 'python-guides', 'released-postgres'],
-    'unreplicated-blobs',
+    'storage/blob-waits',
+    ...[
+      'client/client-session',
+      'recipes/collections',
+      'recipes/counter-contention',
+      'recipes/discovery',
+      'client/ensemble-admin',
+      'storage/history',
+    ],
+    ...[
+      'recipes/configuration',
+      'client/conformance-reeve',
+      'languages-roles',
+      'recipes/locks',
+      'recipes/membership',
+      'recipes/mirrors',
+      'outbox/outbox-guide',
+    ],
+    ...[
+      'client/client-watches',
+      'client/four-letter-words',
+      'languages-page',
+      'migration-guide',
+      'recipes/partitioner',
+      'client/sasl',
+      'client/tls',
+    ],
+    ...[
+      'durable',
+      'storage/history-postgres',
+      'storage/large-values',
+      'web/nginx',
+      'python-guides',
+      'storage/released-postgres',
+    ],
+    'storage/unreplicated-blobs',
   ],
   promises: ['data-2065e32', 'data-2649407', 'data-a84e5ab'],
 }).flatMap(([directory, names]) => names.map((name) => `test/${directory}/${name}.test.ts`));
@@ -119,14 +188,31 @@ const DETAILS = Object.entries({
 const SERVICE_DETAILS = Object.entries({
   'apps/history': ['completeness'],
   'apps/library': [
-    ...['approvals', 'bulk-changes', 'bulk-retry-children', 'replay-order', 'retry-from'],
-    ...['code-change-histories', 'code-changes-in-retries'],
-    ...['start-reeve', 'step-limits', 'undo-children', 'web/chat-interruptions', 'workflow-branching'],
-    ...['workflow-families', 'workflow-signals', 'workflow-standing-steps', 'workflow-undo'],
+    ...[
+      'durable/approvals',
+      'bulk-changes',
+      'retries/bulk-retry-children',
+      'durable/replay-order',
+      'retries/retry-from',
+    ],
+    ...['releases/code-change-histories', 'retries/code-changes-in-retries'],
+    ...[
+      'start-reeve',
+      'durable/step-limits',
+      'children/undo-children',
+      'web/chat-interruptions',
+      'workflows/workflow-branching',
+    ],
+    ...[
+      'workflows/workflow-families',
+      'workflows/workflow-signals',
+      'workflows/workflow-standing-steps',
+      'workflows/workflow-undo',
+    ],
   ],
-  'apps/master': ['fleet-controller', 'key-sweeper'],
-  'apps/worker': ['pool-recycling', 'pool-uncaught'],
-  'packages/scheduling/sdk': ['large-records'],
+  'apps/master': ['controllers/fleet-controller', 'controllers/key-sweeper'],
+  'apps/worker': ['pool/pool-recycling', 'pool/pool-uncaught'],
+  'packages/scheduling/sdk': ['values/large-records'],
 }).flatMap(([directory, names]) => names.map((name) => `${directory}/test/${name}.test.ts`));
 
 function defineProject(displayName, patterns, excluded = [SOAK]) {

@@ -30,7 +30,7 @@ export interface Violation {
 type Finding = readonly [rule: Rule, node: Node, message: string];
 
 /** These files implement what the rules tell other code to use. */
-const TIMERS_FILE = 'packages/foundation/base/src/timers.ts';
+const TIMERS_FILE = 'packages/foundation/base/src/async/timers.ts';
 const ASSERT_FILE = 'packages/foundation/base/src/assert.ts';
 /** Needs timers that a test runner cannot fake, and limits their delays itself. */
 const VIRTUAL_TIME_FILE = 'apps/library/src/testing/virtual-time.ts';

@@ -7,9 +7,9 @@ import type { DatabaseOptions } from '@reeve/history';
 import { HistoryStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { FaultProxy, freePort } from '@reeve/testkit';
-import { drain } from './drain.ts';
 import { Fleet } from './fleet.ts';
 import { fillHistory, toCustomer } from './history-fill.ts';
+import { drain } from './load/drain.ts';
 import { Measured } from './processes.ts';
 
 const LOOKUPS = 20;

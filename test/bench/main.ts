@@ -1,9 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { benchBacklog } from './backlog.ts';
 import { benchConsole } from './console.ts';
-import { benchCrash } from './crash.ts';
-import { drain } from './drain.ts';
 import { benchDurable, benchReleaseCheck, benchStepLimits } from './durable.ts';
 import { compareDurablePeers } from './durable-peers/compare.ts';
 import { benchEvents } from './events.ts';
@@ -13,6 +10,12 @@ import { Fleet, WORKER_KINDS } from './fleet.ts';
 import { benchGrowth, dimensionNames } from './growth/growth.ts';
 import { benchHistory } from './history.ts';
 import { benchLargeValues } from './large-values.ts';
+import { benchBacklog } from './load/backlog.ts';
+import { benchCrash } from './load/crash.ts';
+import { drain } from './load/drain.ts';
+import { benchTenants } from './load/tenants.ts';
+import { benchWaiting } from './load/waiting.ts';
+import { benchZooKeeperHeap } from './load/zookeeper-heap.ts';
 import { benchOutbox } from './outbox.ts';
 import { compareCelery } from './python/compare.ts';
 import { benchRates } from './rates.ts';
@@ -24,10 +27,7 @@ import { type SideName, sideKinds } from './services/side.ts';
 import { benchSizing } from './sizing.ts';
 import { benchStreams } from './streams.ts';
 import { benchTabs } from './tabs.ts';
-import { benchTenants } from './tenants.ts';
-import { benchWaiting } from './waiting.ts';
 import { compareWorkloads } from './workloads/compare.ts';
-import { benchZooKeeperHeap } from './zookeeper-heap.ts';
 
 const USAGE = `npm run bench -- [--only chain,unique] [--engines one,three,init,init-serve,zookeeper] [--reps 3] [--bullmq DIR|none] [--backend redis|postgres] [--checkout DIR,DIR] [--no-floor]
 npm run bench -- growth [--only workers,takeover] [--sizes 100,1000]

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { type Coordination, createClient } from '@reeve/client';
 import { apacheZooKeeper, Engine, type EngineKind, reeve } from './engine.ts';
-import { SteadyLoad, type Timed } from './steady-load.ts';
+import { SteadyLoad, type Timed } from './load/steady-load.ts';
 
 const USAGE = `npm run bench:million -- [--znodes 1000000] [--bytes 128] [--per-second 2000] [--seconds 20] [--jvm '-Xms1g -Xmx2g']
 

@@ -5,7 +5,7 @@ import { Layout } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { countIn } from './child-counts.ts';
 import { Fleet } from './fleet.ts';
-import { latency } from './latency.ts';
+import { latency } from './load/latency.ts';
 
 const SIZE = { masters: 1, slots: 2 };
 const LOOK_MS = 25;

@@ -26,7 +26,7 @@ import {
   TestProcess,
 } from '@reeve/testkit';
 import { reeve as command } from '../e2e/fleet.ts';
-import { LASTING_MS } from './session-times.ts';
+import { LASTING_MS } from './client/session-times.ts';
 
 const PAYLOAD = 'x'.repeat(200_000);
 

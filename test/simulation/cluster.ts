@@ -12,7 +12,7 @@ import { SeededRandom, type World } from '@reeve/simulator';
 import { releaseHolds, ThrottleReader } from '@reeve/task-store';
 import { Layout, NOTICE_QUEUE } from '@reeve/tasks';
 import { SimulatedStore } from './blobs/simulated-store.ts';
-import { SHARED } from './checkers/fairness.ts';
+import { SHARED } from './checkers/limits/fairness.ts';
 import { EVENT_HANDLERS } from './events/event-story.ts';
 import { createOrderHandlers } from './orders/handlers.ts';
 import { OUTBOX_HANDLERS, OUTBOX_SETTINGS } from './outbox/outbox-story.ts';

@@ -1,7 +1,7 @@
+import { withConnectionOptions } from '@reeve/command/settings';
 import { Command } from 'commander';
 import { groups } from './command-table.ts';
 import { type Act, examples } from './commands/action.ts';
-import { withConnectionOptions } from '@reeve/command/settings';
 
 const EXIT_CODES_HELP = `
 Exit codes:

@@ -1,7 +1,7 @@
 import { withoutPasswords } from '@reeve/base';
-import type { Logger } from 'pino';
 import { chooseLogFormat } from '@reeve/command/output/log-line';
 import type { LogLevel } from '@reeve/command/settings';
+import type { Logger } from 'pino';
 
 const STDERR = 2;
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
+import { stopSignal } from '@reeve/command/processes/stop-signal';
 import { exitWhenFlushed } from './processes/exit-when-flushed.ts';
 import { redactSecrets } from './processes/redact-secrets.ts';
-import { stopSignal } from '@reeve/command/processes/stop-signal';
 
 redactSecrets();
 const stop = stopSignal();

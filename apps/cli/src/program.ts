@@ -1,20 +1,20 @@
 import { CodedError, codeOf, withoutPasswords } from '@reeve/base';
 import { requirePosix } from '@reeve/base/platform';
-import { type Command, CommanderError } from 'commander';
-import { AUDITED_COMMANDS } from './audit/audited-commands.ts';
-import { buildProgram } from './build-program.ts';
 import { addChrootHint } from '@reeve/command/chroot';
 import { type CliError, interrupted, usageError } from '@reeve/command/cli-error';
-import type { Act, Work } from './commands/action.ts';
-import { COMPLETE } from './completion/scripts.ts';
 import { createContext } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { requireLocalDirectories } from '@reeve/command/input/local-path';
-import { findOwnOptions } from './misplaced-options.ts';
 import { colorsFor } from '@reeve/command/output/colors';
 import { plainText, terminalJson, terminalText } from '@reeve/command/output/terminal-text';
 import { isSupervised, sendToParent } from '@reeve/command/processes/parent';
 import { errorDetails, formatReport, toReport } from '@reeve/command/report-error';
+import { type Command, CommanderError } from 'commander';
+import { AUDITED_COMMANDS } from './audit/audited-commands.ts';
+import { buildProgram } from './build-program.ts';
+import type { Act, Work } from './commands/action.ts';
+import { COMPLETE } from './completion/scripts.ts';
+import { findOwnOptions } from './misplaced-options.ts';
 import { addRoleHint } from './role-hint.ts';
 
 /** The commands that run a server or supervise processes. Their subcommands are clients, except those listed. */

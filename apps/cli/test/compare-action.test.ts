@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from '@jest/globals';
-import { showComparison } from '../src/commands/coordinator/compare-action.ts';
 import type { Context } from '@reeve/command/context';
+import { showComparison } from '../src/commands/coordinator/compare-action.ts';
 
 test('coordinator compare refuses a leader of Apache ZooKeeper without sending it an unknown word', async () => {
   const words: string[] = [];

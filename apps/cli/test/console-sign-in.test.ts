@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { temporaryDirectory } from '@reeve/testkit';
-import { parseSignIn, type RawSignIn } from '../src/commands/cluster/console-sign-in.ts';
 import { issuerUrl, readClientSecret } from '@reeve/command/input/sign-in';
+import { resolveSettings } from '@reeve/command/settings';
 import { loadConfig } from '@reeve/serve/config/load-config';
 import { buildEnvironment } from '@reeve/serve/environment';
 import { planClients } from '@reeve/serve/plan-components';
-import { resolveSettings } from '@reeve/command/settings';
+import { temporaryDirectory } from '@reeve/testkit';
+import { parseSignIn, type RawSignIn } from '../src/commands/cluster/console-sign-in.ts';
 
 const PROXY = { behindProxy: ['10.0.0.5'] };
 const LOGIN = { ...PROXY, userHeader: 'Remote-User' };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
+import { colorsFor } from '@reeve/command/output/colors';
 import { ensembleView, type MemberView, memberView, parseAddresses } from '@reeve/console/ensemble';
 import { formatEnsemble } from '../src/commands/coordinator/status-command.ts';
-import { colorsFor } from '@reeve/command/output/colors';
 
 const output = { colors: colorsFor({ isTTY: false, env: {} }), width: undefined };
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';

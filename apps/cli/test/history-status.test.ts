@@ -1,14 +1,14 @@
 import { expect, jest, test } from '@jest/globals';
-import { MembershipReader } from '@reeve/sdk/following';
-import { HistoryStore } from '@reeve/task-store';
 import type { Context } from '@reeve/command/context';
 import { resolveSettings } from '@reeve/command/settings';
+import { MembershipReader } from '@reeve/sdk/following';
+import { HistoryStore } from '@reeve/task-store';
 import { captureOutput } from './capture-output.ts';
 
 jest.unstable_mockModule('@reeve/command/context', () => ({
   withClient: (_: Context, work: (client: object) => unknown) => work({}),
 }));
-const { showHistoryStatus } = await import('../src/commands/cluster/history-status.ts');
+const { showHistoryStatus } = await import('../src/commands/history/history-status.ts');
 
 async function showStatus(awaitingBlob: readonly string[]): Promise<string> {
   const state = { servers: [], token: undefined, problem: undefined, gaps: [] };

@@ -2,7 +2,6 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { temporaryDirectory } from '@reeve/testkit';
 import { readClusterDirectory, writeClusterDirectory } from '@reeve/hosts/cluster-directory';
 import { type ClusterFiles, clusterFiles, editFiles } from '@reeve/hosts/cluster-files';
 import { Deployment } from '@reeve/hosts/deploy/deployment';
@@ -10,8 +9,9 @@ import { finishRotation, rotateAuthority, rotatePasswords } from '@reeve/hosts/r
 import { translateUnits } from '@reeve/hosts/separate-units';
 import { addServeFiles, findHistoryKind, placeHistory, type ServeChoices } from '@reeve/hosts/serve-files';
 import { updateCluster, writeUpdate } from '@reeve/hosts/update-cluster';
-import { findPlaces } from '../src/commands/backup/restore-places.ts';
 import { readServeConfig } from '@reeve/serve/config/read-config';
+import { temporaryDirectory } from '@reeve/testkit';
+import { findPlaces } from '../src/commands/backup/restore-places.ts';
 
 jest.setTimeout(60_000);
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { EventPrinter } from '../src/commands/tasks/stream-task.ts';
 import type { Output } from '@reeve/command/output/output';
+import { EventPrinter } from '../src/commands/tasks/stream-task.ts';
 
 test('EventPrinter keeps a character whole that two chunks split', async () => {
   const written: Buffer[] = [];

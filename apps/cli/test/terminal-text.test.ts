@@ -1,10 +1,10 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
-import * as fc from 'fast-check';
 import { colorsFor } from '@reeve/command/output/colors';
-import { LogPrinter } from '../src/output/log-printer.ts';
 import { Output } from '@reeve/command/output/output';
 import { plainText, terminalJson } from '@reeve/command/output/terminal-text';
+import * as fc from 'fast-check';
+import { LogPrinter } from '../src/output/log-printer.ts';
 
 const CONTROL = /(?![\n\t])\p{Cc}/u;
 const colors = colorsFor({ isTTY: true, env: {} });

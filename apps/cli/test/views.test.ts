@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
+import { colorsFor } from '@reeve/command/output/colors';
+import { type Column, renderTable } from '@reeve/command/output/table';
+import type { DemoResult } from '@reeve/demo/demo';
+import { renderResult } from '@reeve/demo/view';
 import type { TaskId, TaskReport } from '@reeve/sdk';
 import type { Status } from '../src/commands/cluster/read-status.ts';
 import { formatOverview } from '../src/commands/cluster/status-command.ts';
 import { formatReport } from '../src/commands/tasks/get-task.ts';
-import type { DemoResult } from '@reeve/demo/demo';
-import { renderResult } from '@reeve/demo/view';
-import { colorsFor } from '@reeve/command/output/colors';
-import { type Column, renderTable } from '@reeve/command/output/table';
 
 const colors = colorsFor({ isTTY: false, env: {} });
 const output = { colors, width: undefined };

@@ -8,9 +8,9 @@ import {
 } from '@reeve/tasks/namespace-name';
 import type { Command, Option } from 'commander';
 import { quote, usageError } from './cli-error.ts';
-import { nameOption } from './name-kinds.ts';
 import { addIdentity, parseIdentities } from './input/identities.ts';
 import type { TlsFiles } from './input/tls-files.ts';
+import { nameOption } from './name-kinds.ts';
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { searchLog } from '../src/data/log-search.ts';
+import { searchLog } from '../src/run/model/log-search.ts';
 
 test.each([
   [

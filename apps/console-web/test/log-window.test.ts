@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { decodeLog, type LogWindow, withEarlier, withLater } from '../src/data/log-window.ts';
-import { parseTerminalText } from '../src/data/terminal-text.ts';
+import { parseTerminalText } from '../src/components/text/terminal-text.ts';
+import { decodeLog, type LogWindow, withEarlier, withLater } from '../src/run/model/log-window.ts';
 
 const LOG = Buffer.from('one\ntwo ☃\nthree\n');
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { TaskReport } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks/task';
-import { type Journal, listEvents, listTryPeriods, toStepEvent } from '../src/data/run-events.ts';
+import { type Journal, listEvents, listTryPeriods, toStepEvent } from '../src/run/model/run-events.ts';
 
 const NOW = 9_000;
 

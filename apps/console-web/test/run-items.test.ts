@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import type { TaskReport } from '@reeve/sdk';
 import type { JournalEntry } from '@reeve/tasks/journal';
 import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks/task';
-import type { Run } from '../src/data/run-events.ts';
-import { findActivity, findFailingItem, listItems } from '../src/data/run-items.ts';
+import type { Run } from '../src/run/model/run-events.ts';
+import { findActivity, findFailingItem, listItems } from '../src/run/model/run-items.ts';
 
 function toRun(fields: Partial<TaskReport>, steps: readonly JournalEntry[]): Run {
   const spec = { ...SPEC_DEFAULTS, work: { kind: 'handler', handler: 'a', payload: null }, submittedAt: 0 } as const;

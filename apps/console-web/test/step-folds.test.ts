@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { findPatterns } from '../src/data/name-patterns.ts';
-import { foldLoops, type Item, listLines, type Part, searchSteps, summarize } from '../src/data/step-folds.ts';
+import { foldLoops, type Item, listLines, type Part, searchSteps, summarize } from '../src/run/model/step-folds.ts';
 
 const CLOSED = { openFolds: new Set<string>(), keptItems: new Set<string>() };
 

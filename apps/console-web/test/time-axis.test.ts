@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { axisTicks } from '../src/data/time-axis.ts';
+import { axisTicks } from '../src/components/time/time-axis.ts';
 
 test('axisTicks() returns round offsets', () => {
   expect(axisTicks(1_900)).toEqual([0, 500, 1_000, 1_500]);

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { buildScale, listTicks, locate } from '../src/data/time-scale.ts';
+import { buildScale, listTicks, locate } from '../src/components/time/time-scale.ts';
 
 const DAYS = 3 * 86_400_000;
 

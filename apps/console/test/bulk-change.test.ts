@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { toProblemDetails } from '../src/api/api-error.ts';
-import { CHANGE_ROUTES } from '../src/api/routes/bulk-change.ts';
+import { CHANGE_ROUTES } from '../src/api/routes/tasks/bulk-change.ts';
 
 test('POST /tasks/change refuses a deletion while the index is loading', async () => {
   const state = { watcher: { catchUp: async () => false }, index: { unreadTasks: 5, countSuspects: () => 0 } };

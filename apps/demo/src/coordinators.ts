@@ -4,8 +4,8 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { sleep } from '@reeve/base/timers';
-import getPort from 'get-port';
 import type { Child } from '@reeve/command/processes/child';
+import getPort from 'get-port';
 
 /** Below the ephemeral port range, so that no outgoing connection takes a port while its coordinator is down. */
 const PORT_MIN = 10_000;

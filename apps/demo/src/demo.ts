@@ -1,8 +1,8 @@
 import { copyFile, mkdir, rm } from 'node:fs/promises';
 import { cpus } from 'node:os';
 import { extname, join } from 'node:path';
-import { makeTemporaryDirectory } from '@reeve/worker/temporary-directory';
 import { interruptible } from '@reeve/command/processes/interruptible';
+import { makeTemporaryDirectory } from '@reeve/worker/temporary-directory';
 import { Cluster } from './cluster.ts';
 import { type Corpus, findCorpus } from './corpus.ts';
 import { hashedBytesPerMs } from './measure.ts';

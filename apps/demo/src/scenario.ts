@@ -1,9 +1,9 @@
 import { sleep } from '@reeve/base/timers';
-import { connect, type Reeve, type TaskHandle, type TaskId, type TaskStatus } from '@reeve/sdk';
-import { UNSECURED } from '@reeve/sdk-core/connecting';
 import { CliError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 import type { Child } from '@reeve/command/processes/child';
+import { connect, type Reeve, type TaskHandle, type TaskId, type TaskStatus } from '@reeve/sdk';
+import { UNSECURED } from '@reeve/sdk-core/connecting';
 import type { Cluster, Member } from './cluster.ts';
 import { measureText } from './handlers.ts';
 import { Timeline } from './timeline.ts';

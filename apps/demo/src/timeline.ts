@@ -1,8 +1,8 @@
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, connect, type WatchedEvent } from '@reeve/client';
-import { Layout, type TaskId } from '@reeve/tasks';
 import { CliError, interrupted } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { Layout, type TaskId } from '@reeve/tasks';
 
 /** An observed assignment. */
 export interface Assigned {

@@ -1,7 +1,7 @@
 import { formatDuration } from '@reeve/base';
-import { MultiBar, Presets, type SingleBar } from 'cli-progress';
 import { renderDetails } from '@reeve/command/output/details';
 import type { Output } from '@reeve/command/output/output';
+import { MultiBar, Presets, type SingleBar } from 'cli-progress';
 import { SESSION_TIMEOUT_MS } from './cluster.ts';
 import type { DemoResult, Plan } from './demo.ts';
 import type { DemoEvent } from './scenario.ts';

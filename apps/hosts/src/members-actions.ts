@@ -1,9 +1,15 @@
 import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { type Client, connect } from '@reeve/client';
-import { ensembleView, listActiveMembers, parseAddresses, queryEnsemble, queryMember } from '@reeve/console/ensemble';
 import { splitChroot } from '@reeve/command/chroot';
 import { CliError, refusal, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { renderTable } from '@reeve/command/output/table';
+import { interruptible } from '@reeve/command/processes/interruptible';
+import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
+import { ensembleView, listActiveMembers, parseAddresses, queryEnsemble, queryMember } from '@reeve/console/ensemble';
 import {
   applyChange,
   describeMember,
@@ -17,12 +23,6 @@ import {
   parseMembership,
   requireQuorum,
 } from './membership.ts';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { clientTls } from '@reeve/command/input/tls-files';
-import { renderTable } from '@reeve/command/output/table';
-import { interruptible } from '@reeve/command/processes/interruptible';
-import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
 
 const CONFIG_PATH = '/zookeeper/config';
 const WAIT_MS = 60_000;

@@ -1,6 +1,6 @@
 import { bracketIpv6 } from '@reeve/base';
-import { type Document, isMap, parseDocument } from 'yaml';
 import { refusal, usageError } from '@reeve/command/cli-error';
+import { type Document, isMap, parseDocument } from 'yaml';
 import {
   AGENT_CERTIFICATE,
   type ClusterFiles,

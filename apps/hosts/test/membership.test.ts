@@ -1,12 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import {
-  applyChange,
-  findMember,
-  isApplied,
-  parseMember,
-  parseMembership,
-  requireQuorum,
-} from '../src/membership.ts';
+import { applyChange, findMember, isApplied, parseMember, parseMembership, requireQuorum } from '../src/membership.ts';
 
 const { members, version } = parseMembership(
   ['server.1=db1:2888:3888:participant', 'server.2=db2:2888:3888:participant;0.0.0.0:2181']

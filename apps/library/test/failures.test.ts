@@ -5,7 +5,7 @@ import type { RetryRequest } from '@reeve/run-log';
 import { type DurableHandlerContext, durableHandler, type StepContext } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
-import { planFor, toRetried } from './manual-retry.ts';
+import { planFor, toRetried } from './retries/manual-retry.ts';
 
 type Flow = (context: DurableHandlerContext) => Promise<unknown>;
 

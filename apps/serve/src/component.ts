@@ -5,7 +5,11 @@ import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { readKernelFile } from '@reeve/base/platform';
 import { setInterval } from '@reeve/base/timers';
 import type { Child, ChildOptions } from '@reeve/command/processes/child';
-import { SupervisedProcess, type SupervisorEvent, type SupervisorOptions } from '@reeve/command/processes/supervised-process';
+import {
+  SupervisedProcess,
+  type SupervisorEvent,
+  type SupervisorOptions,
+} from '@reeve/command/processes/supervised-process';
 import type { ComponentHealth } from './health.ts';
 import type { ComponentPlan } from './plan-components.ts';
 

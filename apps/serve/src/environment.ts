@@ -1,7 +1,7 @@
-import type { RunnerUser } from '@reeve/worker';
 import { toListenEnvironment } from '@reeve/command/input/listen-certificate';
 import { INSTRUCTIONS_VARIABLE } from '@reeve/command/processes/parent';
 import { identityEnvironment } from '@reeve/command/settings';
+import type { RunnerUser } from '@reeve/worker';
 import type { LoadedConfig } from './config/load-config.ts';
 import type { ServeConfig } from './config/schema.ts';
 import { findClientTls } from './endpoints.ts';

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { messageOf } from '@reeve/base';
-import getPort from 'get-port';
 import { isLoopback } from '@reeve/command/input/listen-host';
-import { type DataLayout, locateData } from './data-layout.ts';
-import { identityEnvironment, type LogLevel, type Settings } from '@reeve/command/settings';
 import { Child, type ChildOptions } from '@reeve/command/processes/child';
 import { CONSOLE_PORT } from '@reeve/command/processes/console-port';
 import { endDeadSession } from '@reeve/command/processes/end-dead-session';
 import { makeDataDirectory } from '@reeve/command/processes/make-data-directory';
 import { SupervisedProcess, type SupervisorEvent } from '@reeve/command/processes/supervised-process';
+import { identityEnvironment, type LogLevel, type Settings } from '@reeve/command/settings';
+import getPort from 'get-port';
+import { type DataLayout, locateData } from './data-layout.ts';
 
 export interface LocalClusterOptions {
   readonly dataDir: string;

@@ -1,8 +1,8 @@
 import { isAbsolute } from 'node:path';
 import { memoryLimitBytes } from '@reeve/base/platform';
-import type { Gateway } from '@reeve/console';
 import { parseDuration } from '@reeve/command/input/duration';
 import type { Instructions } from '@reeve/command/processes/parent';
+import type { Gateway } from '@reeve/console';
 import type { Section, ServeConfig } from './config/schema.ts';
 import { locateData } from './data-layout.ts';
 import { findOwnMember, LOOPBACK_HOST, locateHistory, locateHttp } from './endpoints.ts';

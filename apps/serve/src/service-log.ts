@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { type Logger, withoutPasswords } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
-import pino from 'pino';
 import { chooseLogFormat, type LogRecord } from '@reeve/command/output/log-line';
 import type { LogLevel } from '@reeve/command/settings';
+import pino from 'pino';
 
 const STDERR = 2;
 const BUFFER_BYTES_MAX = 8 * 1024 * 1024;

@@ -6,10 +6,10 @@ import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { readKernelFile, signalGroup } from '@reeve/base/platform';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { sleep } from '@reeve/base/timers';
-import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 import { refusal } from '@reeve/command/cli-error';
 import { readTextSync } from '@reeve/command/input/text-input';
 import { createFile } from '@reeve/command/processes/make-data-directory';
+import { type DirectoryLock, lockDirectory } from '@reeve/storage/lock';
 
 /** The children of a killed supervisor stop by themselves. They get this long before the next one kills them. */
 const ORPHAN_GRACE_MS = 2_000;

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { mergeMetrics } from '@reeve/base';
-import type { Gateway } from '@reeve/console';
-import { formatOwnerFile, parseOwnerFile } from '@reeve/wire/owner-login';
-import type { RunnerUser } from '@reeve/worker';
 import { parseIdentities } from '@reeve/command/input/identities';
 import { endDeadSession } from '@reeve/command/processes/end-dead-session';
 import { makeDirectory } from '@reeve/command/processes/make-data-directory';
+import type { Gateway } from '@reeve/console';
+import { formatOwnerFile, parseOwnerFile } from '@reeve/wire/owner-login';
+import type { RunnerUser } from '@reeve/worker';
 import { Component } from './component.ts';
 import type { LoadedConfig } from './config/load-config.ts';
 import type { ServeConfig } from './config/schema.ts';

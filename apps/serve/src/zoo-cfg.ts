@@ -1,7 +1,7 @@
 import { bracketIpv6, MEBIBYTE, parseMebibytes } from '@reeve/base';
-import type { TextOptions } from '@reeve/coordinator';
 import { parseDuration } from '@reeve/command/input/duration';
 import { isLoopback } from '@reeve/command/input/listen-host';
+import type { TextOptions } from '@reeve/coordinator';
 import type { ServeConfig } from './config/schema.ts';
 import { locateData } from './data-layout.ts';
 import { locateCoordinator, type Member } from './endpoints.ts';

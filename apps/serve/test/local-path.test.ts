@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { temporaryDirectory } from '@reeve/testkit';
-import { Command } from 'commander';
 import { openRepository } from '@reeve/backup/repository/repository';
 import { requireLocalDirectories } from '@reeve/command/input/local-path';
+import { temporaryDirectory } from '@reeve/testkit';
+import { Command } from 'commander';
 import { readConfigFile } from '../src/config/read-config.ts';
 
 const REFUSAL = /must be on this machine(?!.*secret)/s;

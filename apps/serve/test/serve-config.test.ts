@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { resolveSettings } from '@reeve/command/settings';
 import { parseConfigText } from '@reeve/coordinator';
 import { temporaryDirectory } from '@reeve/testkit';
 import { Ajv } from 'ajv';
@@ -11,7 +12,6 @@ import { findConnect, locateHttp } from '../src/endpoints.ts';
 import { buildEnvironment } from '../src/environment.ts';
 import { planClients } from '../src/plan-components.ts';
 import { generateZooCfg } from '../src/zoo-cfg.ts';
-import { resolveSettings } from '@reeve/command/settings';
 
 const GATEWAY = { protocol: 'http:', host: '127.0.0.1', port: 1, peerHeader: 'peer' } as const;
 const MEMBERS = 'members: [{ id: 1, host: a }, { id: 2, host: b }, { id: 3, host: c, port: 9 }]';

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { toModuleRules } from '../src/runner/typescript/module-rules.ts';
-import { build } from './pool-harness.ts';
+import { build } from './pool/pool-harness.ts';
 
 const COMPILED = "Object.defineProperty(exports, '__esModule', { value: true });";
 

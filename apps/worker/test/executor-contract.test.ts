@@ -17,7 +17,7 @@ import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import { FamilyRecord, type TaskId, type Work } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { createProcessPool } from '../src/executors/process-pool.ts';
-import { AMPLE_GRACE_MS, build, fixture } from './pool-harness.ts';
+import { AMPLE_GRACE_MS, build, fixture } from './pool/pool-harness.ts';
 
 /** `hold` runs until it is aborted. It reports progress or prints a line when it has started. */
 type Behaviour = 'succeed' | 'fail' | 'hold';

@@ -7,8 +7,8 @@ import type { TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 import { IsolatedProcess } from '../src/executors/isolated-process.ts';
 import { RunnerSupervisor } from '../src/executors/runner-supervisor.ts';
-import { IGNORED_EVENTS } from './pool-events.ts';
-import { build, fixture } from './pool-harness.ts';
+import { IGNORED_EVENTS } from './pool/pool-events.ts';
+import { build, fixture } from './pool/pool-harness.ts';
 
 const TEST_MS = 60_000;
 /** More than one batch of reports. */

@@ -4,7 +4,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import { computeLease, monotonicMs } from '@reeve/execution';
 import { eventually } from '@reeve/testkit';
-import { AMPLE_GRACE_MS, isAlive, PoolHarness } from './pool-harness.ts';
+import { AMPLE_GRACE_MS, isAlive, PoolHarness } from './pool/pool-harness.ts';
 
 const harness = new PoolHarness();
 const { pool } = harness;

@@ -27,8 +27,8 @@ import {
   temporaryDirectory,
 } from '@reeve/testkit';
 import { createProcessPool } from '../src/executors/process-pool.ts';
-import { IGNORED_EVENTS } from './pool-events.ts';
-import { fixture } from './pool-harness.ts';
+import { IGNORED_EVENTS } from './pool/pool-events.ts';
+import { fixture } from './pool/pool-harness.ts';
 
 jest.setTimeout(60_000);
 

@@ -11,8 +11,8 @@ const noteLoaded = fileURLToPath(new URL('../fixtures/note-loaded.mjs', import.m
 const STANDALONE = [
   'packages/scheduling/sdk-core/src/options/option-names.ts',
   'packages/scheduling/sdk-core/src/options/task-options.ts',
-  'packages/coordination/client/src/retry-start.ts',
-  'packages/coordination/client/src/tls.ts',
+  'packages/coordination/client/src/session/retry-start.ts',
+  'packages/coordination/client/src/auth/tls.ts',
 ];
 
 /** Runs a command, and returns the packages whose code it loaded. */
@@ -34,7 +34,10 @@ test('--help loads the command definitions, but no client, server or schema libr
   const { code, packages } = await runAndListPackages(['--help']);
   expect(code).toBe(0);
   expect(packages).toContain('commander');
-  const large = [...['client', 'server', 'sdk', 'sdk-core', 'operations', 'recipes', 'configuration', 'discovery'], ...['zod', 'pino', 'fastify', 'yaml']];
+  const large = [
+    ...['client', 'server', 'sdk', 'sdk-core', 'operations', 'recipes', 'configuration', 'discovery'],
+    ...['zod', 'pino', 'fastify', 'yaml'],
+  ];
   expect(packages.filter((name) => large.includes(name))).toEqual([]);
 });
 

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { eachLimited } from '@reeve/base';
 import type { AuditLog } from '@reeve/console/answers';
-import { connect } from '@reeve/sdk';
 import { queryAuditArchive } from '@reeve/operations/audit';
+import { connect } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { atTestEnd } from '@reeve/testkit';
 import { startConsole } from '../console-stage.ts';

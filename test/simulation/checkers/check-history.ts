@@ -2,11 +2,11 @@ import { NOTICE_QUEUE } from '@reeve/tasks';
 import { type History, isHanging, type Violation } from '../history.ts';
 import { checkAttempts } from './attempts.ts';
 import { checkCalls } from './calls.ts';
-import { checkGraphs, findGraphRoot } from './graphs.ts';
-import { checkGroups, groupBy } from './groups.ts';
+import { checkGraphs, findGraphRoot } from './graphs/graphs.ts';
 import type { Ledger } from './ledger.ts';
+import { checkGroups, groupBy } from './limits/groups.ts';
+import { checkDevices } from './limits/resources.ts';
 import { isReleaseTask } from './pins.ts';
-import { checkDevices } from './resources.ts';
 import { readHandler, readJob, type Task } from './task.ts';
 
 /** The checks at the end of a run, after the faults have stopped and the cluster has had time to recover. */

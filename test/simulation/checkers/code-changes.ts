@@ -1,7 +1,7 @@
 import type { Commit, Violation } from '../history.ts';
 import type { CheckoutPass } from '../workloads/deployment-records.ts';
-import { groupBy } from './groups.ts';
 import type { Ledger } from './ledger.ts';
+import { groupBy } from './limits/groups.ts';
 
 /**
  * `changed()` is false for a task that had passed the point before the call existed, and true otherwise. It never changes,

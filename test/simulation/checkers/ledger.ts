@@ -2,9 +2,9 @@ import type { TaskStatus } from '@reeve/sdk';
 import type { Cancellation, DeletionRequest, RetryRecord } from '@reeve/tasks';
 import type { Change, Commit, Violation } from '../history.ts';
 import { checkAssigned, checkUnique } from './exclusion.ts';
-import { isGranted } from './grants.ts';
 import { Journals } from './journals.ts';
-import { checkResources } from './resources.ts';
+import { isGranted } from './limits/grants.ts';
+import { checkResources } from './limits/resources.ts';
 import { Sessions } from './sessions.ts';
 import { type Claim, isUnfinished, type Run, type StoredSpec, type Task } from './task.ts';
 

@@ -1,7 +1,7 @@
 import type { PinCount } from '@reeve/tasks';
 import type { Call, Commit, History, Moment, Violation } from '../history.ts';
 import { COUNTS_PATH } from './counts.ts';
-import { groupBy } from './groups.ts';
+import { groupBy } from './limits/groups.ts';
 import { readHandler, type StoredSpec, type Task } from './task.ts';
 
 /** One call of a handler in a run with releases. */

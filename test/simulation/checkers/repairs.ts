@@ -1,6 +1,6 @@
 import type { Call, Violation } from '../history.ts';
 import { REPAIR_STEPS, type RepairEffect } from '../workloads/deployment-records.ts';
-import { groupBy } from './groups.ts';
+import { groupBy } from './limits/groups.ts';
 
 /** A retry from a step gives that step, and all later steps and children, one new identity. Earlier ones keep theirs. */
 export function* checkRepairs(effects: readonly RepairEffect[], calls: readonly Call[]): Generator<Violation> {

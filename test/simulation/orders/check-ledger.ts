@@ -1,6 +1,6 @@
 /* Judges orders by their ledger alone. It knows nothing of journals, cuts or plans. */
 import { unreachable } from '@reeve/base';
-import { groupBy } from '../checkers/groups.ts';
+import { groupBy } from '../checkers/limits/groups.ts';
 import type { Violation } from '../history.ts';
 import type { Booking, LedgerEntry, Override } from './provider.ts';
 

@@ -1,7 +1,12 @@
 /* The user code of orders. Durable functions and plain parents interpret the same work. */
 import { codeOf, unreachable } from '@reeve/base';
 import type { RunContext } from '@reeve/sdk';
-import { type DurableHandlerContext, durableHandler, type StepContext, type UndoContext } from '@reeve/sdk-core/handlers';
+import {
+  type DurableHandlerContext,
+  durableHandler,
+  type StepContext,
+  type UndoContext,
+} from '@reeve/sdk-core/handlers';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
 import { type Child, type Effect, flatten, listItems, type Order, type Work } from './order.ts';

@@ -1,7 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import { durableHandler, RetryAfter, type StepContext } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
-import type { StepTry } from '../checkers/step-limits.ts';
+import type { StepTry } from '../checkers/limits/step-limits.ts';
 import type { Recorder } from '../recorder.ts';
 import { GRACE_MS } from '../settings.ts';
 import { SimulationError } from '../simulation-error.ts';

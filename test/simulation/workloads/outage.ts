@@ -1,8 +1,8 @@
 import { sleep } from '@reeve/base/timers';
 import { DoNotRetry, durableHandler, handler } from '@reeve/sdk-core/handlers';
 import { actionsOn } from '../action.ts';
-import type { Outage } from '../checkers/breakers.ts';
-import type { StepTry } from '../checkers/step-limits.ts';
+import type { Outage } from '../checkers/limits/breakers.ts';
+import type { StepTry } from '../checkers/limits/step-limits.ts';
 import type { Recorder } from '../recorder.ts';
 import { SimulationError } from '../simulation-error.ts';
 import type { Client } from './client.ts';

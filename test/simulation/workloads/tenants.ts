@@ -1,6 +1,6 @@
 import { sleep } from '@reeve/base/timers';
 import { actionsOn } from '../action.ts';
-import { SHARED } from '../checkers/fairness.ts';
+import { SHARED } from '../checkers/limits/fairness.ts';
 import type { Client } from './client.ts';
 
 const TENANTS = Object.keys(SHARED.weights);

@@ -1,6 +1,6 @@
 import { eachLimited, messageOf } from '@reeve/base';
-import type { BlobReference } from '@reeve/tasks';
 import { count } from '@reeve/command/output/format';
+import type { BlobReference } from '@reeve/tasks';
 import type { BlobLine, Manifest } from '../repository/manifest.ts';
 import { FileWriter, type ObjectWriter } from '../repository/stored-files.ts';
 import { copyUntilStable } from './copy-until-stable.ts';

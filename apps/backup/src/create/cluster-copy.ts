@@ -1,6 +1,7 @@
 import { DownloadedBackup } from '@reeve/archive';
 import { messageOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
+import { type Context, withClient } from '@reeve/command/context';
 import { readArchivePosition } from '@reeve/history/backup';
 import type { HistoryCalls } from '@reeve/task-index';
 import { HistoryStore, NamespaceStore, readBlobRecord } from '@reeve/task-store';
@@ -8,7 +9,6 @@ import { FleetStore } from '@reeve/task-store/fleets';
 import { findPayloadBlob, Layout, namespaceRoot } from '@reeve/tasks';
 import { AUDIT_CATEGORIES, AUDIT_LIMIT_MAX, type AuditPosition } from '@reeve/tasks/audit';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
-import { type Context, withClient } from '@reeve/command/context';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest, StoredFile } from '../repository/manifest.ts';
 import { FileWriter, type ObjectWriter } from '../repository/stored-files.ts';

@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
-import { Layout } from '@reeve/tasks';
 import { refusal } from '@reeve/command/cli-error';
+import { Layout } from '@reeve/tasks';
 
 /** Identifies a cluster by the creation of one of its znodes, which a restore keeps. @param root the cluster root */
 export async function readClusterId(client: Coordination, root: string): Promise<string> {

@@ -1,5 +1,6 @@
 import { type Backoff, codeOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
+import { type Context, withReeve } from '@reeve/command/context';
 import { queryAuditArchive } from '@reeve/operations/audit';
 import { getSession } from '@reeve/sdk/following';
 import type { HistoryCalls } from '@reeve/task-index';
@@ -7,7 +8,6 @@ import { BlobClient, BlobError } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { type BlobReference, namespaceRoot } from '@reeve/tasks';
 import type { AuditListing, AuditQuery } from '@reeve/tasks/audit';
-import { type Context, withReeve } from '@reeve/command/context';
 
 /** Retries for long enough to outlast a restart of history. */
 const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 4_000, jitter: 0.2 };

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { messageOf } from '@reeve/base';
 import type { ClientTls } from '@reeve/client';
+import type { Context } from '@reeve/command/context';
+import { clientTls } from '@reeve/command/input/tls-files';
 import { findRevision, latestRevision, listNeededRevisions } from '@reeve/fleets';
 import { TRANSFER_MS_MAX, TransferDeadline, toUnavailableError } from '@reeve/task-store';
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { fetchFromHost } from '@reeve/task-store/fleets';
-import type { Context } from '@reeve/command/context';
-import { clientTls } from '@reeve/command/input/tls-files';
 import { BackupError } from '../backup-error.ts';
 import type { Manifest, StoredFile } from '../repository/manifest.ts';
 import { FileWriter, type ObjectWriter } from '../repository/stored-files.ts';

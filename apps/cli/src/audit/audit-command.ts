@@ -1,14 +1,14 @@
 import { messageOf } from '@reeve/base';
+import { type Context, type ReportedChange, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { toReport } from '@reeve/command/report-error';
 import { AuditWriter } from '@reeve/task-store/audit';
 import { Layout } from '@reeve/tasks';
 import { type AuditEvent, toOutcome } from '@reeve/tasks/audit';
 import type { Command } from 'commander';
 import type { Work } from '../commands/action.ts';
 import { FILTER_OPTIONS } from '../commands/tasks/filter-options.ts';
-import { type Context, type ReportedChange, withClient, withoutNamespace } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { localIdentity } from '@reeve/command/input/local-identity';
-import { toReport } from '@reeve/command/report-error';
 import type { AuditedCommand } from './audited-commands.ts';
 
 interface Invocation {

@@ -1,8 +1,8 @@
+import type { Context } from '@reeve/command/context';
+import { localIdentity } from '@reeve/command/input/local-identity';
 import type { Reeve } from '@reeve/sdk';
 import { type ChangeOrder, getSession } from '@reeve/sdk/changing';
 import { AuditWriter } from '@reeve/task-store/audit';
-import type { Context } from '@reeve/command/context';
-import { localIdentity } from '@reeve/command/input/local-identity';
 
 /** Records the tasks of a bulk change step by step, because it can take hours and may be killed. */
 export async function withBulkAudit<T>(

@@ -1,6 +1,6 @@
-import type { Command } from 'commander';
 import type { Context } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
+import type { Command } from 'commander';
 
 /** The body of a command. Returning undefined means exit code 0. */
 export type Work = (context: Context) => Promise<ExitCode | undefined>;

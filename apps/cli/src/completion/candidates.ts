@@ -1,11 +1,11 @@
 import { timeoutSignal } from '@reeve/base/timers';
-import { Command } from 'commander';
-import { buildProgram } from '../build-program.ts';
 import { createContext } from '@reeve/command/context';
+import { getNameKind, type NameKind } from '@reeve/command/name-kinds';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { type RawSettings, withSettings } from '@reeve/command/settings';
+import { Command } from 'commander';
+import { buildProgram } from '../build-program.ts';
 import { type Candidate, type Expected, expectedAt } from './cursor.ts';
-import { getNameKind, type NameKind } from '@reeve/command/name-kinds';
 
 /** Maximum time that completion waits for names from the cluster. */
 const LOOKUP_MS_MAX = 500;

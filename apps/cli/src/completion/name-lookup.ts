@@ -1,10 +1,10 @@
 import type { Client } from '@reeve/client';
+import { type Context, withClient, withoutNamespace, withReeve } from '@reeve/command/context';
+import type { NameKind } from '@reeve/command/name-kinds';
+import { describeWork } from '@reeve/command/output/format';
 import type { Reeve } from '@reeve/sdk';
 import { configPath } from '../commands/config/config-access.ts';
-import { type Context, withClient, withoutNamespace, withReeve } from '@reeve/command/context';
-import { describeWork } from '@reeve/command/output/format';
 import type { Candidate } from './cursor.ts';
-import type { NameKind } from '@reeve/command/name-kinds';
 
 /** Only the newest tasks are offered. */
 const TASKS_MAX = 100;

@@ -1,11 +1,11 @@
 import { dirname, isAbsolute, posix, resolve } from 'node:path';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { durationField, memoryField, type Parsed, readAs } from '@reeve/command/input/task-object';
+import { readYaml, textBelow } from '@reeve/command/input/yaml';
 import { type FleetSpec, PINNED_DEFAULT } from '@reeve/fleets';
 import { hasStrayBlank, isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import { omitZeros, parseGivenResources, RESOURCES_MAX } from '@reeve/tasks/resources';
 import * as z from 'zod';
-import { quote, usageError } from '@reeve/command/cli-error';
-import { durationField, memoryField, type Parsed, readAs } from '@reeve/command/input/task-object';
-import { readYaml, textBelow } from '@reeve/command/input/yaml';
 
 export interface FleetFile {
   readonly name: string;

@@ -1,9 +1,9 @@
 import { sleep } from '@reeve/base/timers';
-import { awaitsCheck, type FleetProgress, findRevision, latestRevision, rolloutProgress } from '@reeve/fleets';
-import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { interrupted } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { awaitsCheck, type FleetProgress, findRevision, latestRevision, rolloutProgress } from '@reeve/fleets';
+import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { describeUnjudged, describeWatch } from './describe-watch.ts';
 
 const POLL_MS = 500;

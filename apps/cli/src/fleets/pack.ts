@@ -5,8 +5,8 @@ import { join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ReleaseCheck } from '@reeve/agent/unpack';
 import { CodedError, formatNames, messageOf } from '@reeve/base';
-import { create, list, type ReadEntry } from 'tar';
 import { refusal, usageError } from '@reeve/command/cli-error';
+import { create, list, type ReadEntry } from 'tar';
 import { parseRequirements, type ReleaseRequirements } from './release-dependencies.ts';
 import { findLikelySecrets, IGNORE_FILE, listReleaseFiles } from './release-files.ts';
 

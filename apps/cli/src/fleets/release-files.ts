@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import ignore, { type Ignore } from 'ignore';
 import { readTextSync } from '@reeve/command/input/text-input';
+import ignore, { type Ignore } from 'ignore';
 
 /** Lists the files to leave out of a release, in gitignore syntax. It is not uploaded itself. */
 export const IGNORE_FILE = '.reeveignore';

@@ -1,6 +1,6 @@
+import { count } from '@reeve/command/output/format';
 import { findPinnedRevisions } from '@reeve/fleets';
 import type { FleetStore } from '@reeve/task-store/fleets';
-import { count } from '@reeve/command/output/format';
 
 /** The tasks that are pinned to a release of a fleet, and lose their workers when it stops. */
 export interface Stranded {

@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs';
 import { messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
-import type { FleetStore, HostRequest } from '@reeve/task-store/fleets';
 import { CliError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
+import type { FleetStore, HostRequest } from '@reeve/task-store/fleets';
 import type { PackedRelease } from './pack.ts';
 
 /** The number of hosts to upload to, if that many exist. */

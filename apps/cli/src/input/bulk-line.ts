@@ -1,8 +1,8 @@
 import { readJson } from '@reeve/base';
-import type { TaskRequest } from '@reeve/sdk';
 import { CliError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { readTask } from '@reeve/command/input/task-object';
+import type { TaskRequest } from '@reeve/sdk';
 
 /** The location of a line, for error messages. */
 export interface LineLocation {

@@ -1,7 +1,7 @@
 import { messageOf } from '@reeve/base';
+import { CliError } from '@reeve/command/cli-error';
 import type { TaskRequest } from '@reeve/sdk';
 import { checkStoredTask } from '@reeve/sdk/requests';
-import { CliError } from '@reeve/command/cli-error';
 import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { invalidTaskFile, type LineLocation, parseBulkLine } from './bulk-line.ts';
 import type { RepeatableInput } from './repeatable-input.ts';

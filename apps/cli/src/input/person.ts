@@ -1,5 +1,5 @@
-import { findNameFault, toPersonName } from '@reeve/console/person-name';
 import { quote, usageError } from '@reeve/command/cli-error';
+import { findNameFault, toPersonName } from '@reeve/console/person-name';
 
 /** Parses an address, a user name or an identity. @throws CliError `usage` */
 export function parsePerson(text: string): string {

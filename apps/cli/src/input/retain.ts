@@ -1,6 +1,6 @@
+import { duration } from '@reeve/command/input/duration';
 import type { TaskOptions } from '@reeve/sdk';
 import { InvalidArgumentError, Option } from 'commander';
-import { duration } from '@reeve/command/input/duration';
 
 export type Retain = NonNullable<TaskOptions['retain']>;
 

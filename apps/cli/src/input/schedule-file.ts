@@ -1,14 +1,14 @@
 import { messageOf } from '@reeve/base';
+import { CliError, quote } from '@reeve/command/cli-error';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { durationField, type Parsed, readAs, readTask, TASK_FIELDS } from '@reeve/command/input/task-object';
+import { type PathSegment, readYaml, type ScalarKind } from '@reeve/command/input/yaml';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
 import { findSubmitOnlyOption } from '@reeve/sdk-core/options/task-options';
 import * as z from 'zod';
-import { CliError, quote } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { defined } from './defined.ts';
-import { durationField, type Parsed, readAs, readTask, TASK_FIELDS } from '@reeve/command/input/task-object';
 import { classifyInTask, convertNestedWorkflow, type FileContext } from './workflow-file.ts';
-import { type PathSegment, readYaml, type ScalarKind } from '@reeve/command/input/yaml';
 
 type Requests = Readonly<Record<string, ScheduleRequest>>;
 type Entry = readonly [name: string, value: unknown];

@@ -1,16 +1,16 @@
 import { basename } from 'node:path';
 import { isRecord } from '@reeve/base';
-import type { HandlerRequest } from '@reeve/sdk';
-import type { AnyDefinition } from '@reeve/sdk/requests';
-import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
 import { CliError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
-import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { inputName, isStandardInput } from '@reeve/command/input/contents';
-import { defined } from './defined.ts';
 import { readTask, TASK_FIELDS } from '@reeve/command/input/task-object';
 import { readText } from '@reeve/command/input/text-input';
 import { type PathSegment, readYaml, type ScalarKind } from '@reeve/command/input/yaml';
+import type { HandlerRequest } from '@reeve/sdk';
+import type { AnyDefinition } from '@reeve/sdk/requests';
+import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
+import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
+import { defined } from './defined.ts';
 
 type Mapping = Readonly<Record<string, unknown>>;
 

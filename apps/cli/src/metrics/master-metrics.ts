@@ -1,8 +1,8 @@
 import { Counter, collectDefaultMetrics, Gauge } from '@prometheus-io/client';
 import type { Logger } from '@reeve/base';
+import type { Health } from '@reeve/command/processes/parent';
 import { BoundedLabels, ReeveRegistry } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
-import type { Health } from '@reeve/command/processes/parent';
 import { watchBackups } from './master-backup-metrics.ts';
 import { watchCapacity } from './master-capacity-metrics.ts';
 import { watchOutboxes } from './master-outbox-metrics.ts';

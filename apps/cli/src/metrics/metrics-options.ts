@@ -1,6 +1,6 @@
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import { port } from '@reeve/command/input/numbers';
+import type { Command } from 'commander';
 
 export interface RawMetrics {
   readonly metricsPort?: number;

@@ -1,7 +1,7 @@
 import { Counter, collectDefaultMetrics, Histogram } from '@prometheus-io/client';
+import type { Health } from '@reeve/command/processes/parent';
 import { WorkerMetrics } from '@reeve/execution/metrics';
 import type { AttemptReport, RunningWorker, WorkerReport } from '@reeve/worker';
-import type { Health } from '@reeve/command/processes/parent';
 import type { ProcessMetrics } from './serve-metrics.ts';
 
 const REASONS: Readonly<Record<Exclude<WorkerReport['state'], 'working'>, string>> = {

@@ -1,8 +1,8 @@
-import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
-import type { Change, ChangeCounts, TaskGroup } from '@reeve/task-index';
 import { count, formatTime, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { renderTable } from '@reeve/command/output/table';
+import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
+import type { Change, ChangeCounts, TaskGroup } from '@reeve/task-index';
 
 /** Maximum number of task groups to list. */
 const GROUPS_MAX = 10;

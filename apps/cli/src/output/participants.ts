@@ -1,7 +1,7 @@
-import type { Participant } from '@reeve/recipes';
 import { ago } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { Participant } from '@reeve/recipes';
 
 /** A holder or waiter in the `--who --json` output. */
 interface ParticipantRow {

@@ -1,8 +1,8 @@
-import type { HandlerReport, ReleaseReport, ReleaseSeverity } from '@reeve/durable/release-check/release-report';
-import stringWidth from 'string-width';
 import type { Colors } from '@reeve/command/output/colors';
 import { count, withThousands } from '@reeve/command/output/format';
 import { plainText } from '@reeve/command/output/terminal-text';
+import type { HandlerReport, ReleaseReport, ReleaseSeverity } from '@reeve/durable/release-check/release-report';
+import stringWidth from 'string-width';
 
 /** Lists the groups of each handler, with the counts aligned, and ends with the outcome. */
 export function formatReleaseReport(report: ReleaseReport, colors: Colors): string {

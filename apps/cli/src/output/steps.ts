@@ -1,11 +1,11 @@
-import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
-import { listEntryReleases, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
-import { describeCauses } from '@reeve/tasks/task-error';
-import { formatValue } from '@reeve/tasks/value-text';
 import { formatElapsed } from '@reeve/command/input/duration';
 import { describeBlob, formatTime } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { FailedTry, JournalEntry, TaskSteps } from '@reeve/sdk';
+import { listEntryReleases, listUndoneSteps, parseChildEntryName, toStepLabel } from '@reeve/tasks/journal';
+import { describeCauses } from '@reeve/tasks/task-error';
+import { formatValue } from '@reeve/tasks/value-text';
 
 const VALUE_CHARACTERS_MAX = 200;
 

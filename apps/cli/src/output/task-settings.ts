@@ -1,8 +1,8 @@
+import type { Detail } from '@reeve/command/output/details';
+import { count, describeWork, formatRequirements } from '@reeve/command/output/format';
 import type { TaskSpec } from '@reeve/sdk';
 import { formatResources, NEEDS_MAX, parseResources } from '@reeve/tasks/resources';
 import { findFanOutKind } from '@reeve/tasks/task';
-import type { Detail } from '@reeve/command/output/details';
-import { count, describeWork, formatRequirements } from '@reeve/command/output/format';
 
 /** The step of a fan-out as it is stored. Any part may be missing in a task that was written by hand. */
 interface StoredStep {

@@ -1,7 +1,7 @@
 import { formatDuration } from '@reeve/base';
-import type { ScheduleReport } from '@reeve/sdk';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { ScheduleReport } from '@reeve/sdk';
 
 /** Returns a zone's UTC offset at an instant, in milliseconds. */
 type OffsetAt = (instant: number) => number;

@@ -1,8 +1,8 @@
 import { formatZxid } from '@reeve/base';
 import type { Acl, Stat } from '@reeve/client';
-import { NO_SESSION } from '@reeve/wire';
 import type { Detail } from '@reeve/command/output/details';
 import { count, formatTime } from '@reeve/command/output/format';
+import { NO_SESSION } from '@reeve/wire';
 
 const LETTERS = 'rwcda';
 

@@ -1,8 +1,8 @@
 import { messageOf } from '@reeve/base';
-import type { JsonValue } from '@reeve/configuration';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { readText } from '@reeve/command/input/text-input';
+import type { JsonValue } from '@reeve/configuration';
 
 type Path = hbs.AST.PathExpression;
 

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@reeve/base';
-import { type ConfigFollower, documentAt, type JsonValue } from '@reeve/configuration';
 import { CliError } from '@reeve/command/cli-error';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { type ConfigFollower, documentAt, type JsonValue } from '@reeve/configuration';
 import { toEnvironment } from './config-environment.ts';
 import type { ConfigFile } from './config-file.ts';
 import { type RunningCommand, runCommand } from './run-command.ts';

@@ -3,8 +3,8 @@ import { fileURLToPath } from 'node:url';
 import type { ProcessResources } from '@reeve/agent/expire-session';
 import { type Backoff, backoffMs } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { Settings } from '@reeve/command/settings';
 import { isSupervised, sendToParent } from '@reeve/command/processes/parent';
+import type { Settings } from '@reeve/command/settings';
 
 /** The first message to the watcher process. */
 export interface Watched {

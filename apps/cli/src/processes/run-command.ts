@@ -4,9 +4,9 @@ import { constants } from 'node:os';
 import { codeOf, programName } from '@reeve/base';
 import { requirePosix } from '@reeve/base/platform';
 import { setTimeout, sleep } from '@reeve/base/timers';
-import { startFailure } from '@reeve/worker/start-failure';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { startFailure } from '@reeve/worker/start-failure';
 import { findDescendants } from './descendants.ts';
 
 /** Shells report death by signal as 128 plus the signal number. */

@@ -1,12 +1,12 @@
 import { type Logger, messageOf } from '@reeve/base';
 import { retryStart, START_TIMEOUT_MS } from '@reeve/client/retry-start';
-import type { Command } from 'commander';
 import type { Context } from '@reeve/command/context';
 import { duration } from '@reeve/command/input/duration';
-import { createLogger } from '../logger.ts';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { waitForTurn } from '@reeve/command/processes/parent';
 import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
+import type { Command } from 'commander';
+import { createLogger } from '../logger.ts';
 
 /** The parsed `--start-timeout`. */
 export interface RawStart {

@@ -2,9 +2,6 @@ import type { AuthorizedRequest, ListenSecurity, TokenServer } from '@reeve/agen
 import { type Logger, messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import type { TaskId } from '@reeve/tasks';
-import type { ServedTaskLogs, TaskLogs } from '@reeve/worker';
-import type { Command } from 'commander';
 import type { Context } from '@reeve/command/context';
 import {
   type RawListenCertificate,
@@ -13,6 +10,9 @@ import {
 } from '@reeve/command/input/listen-certificate';
 import { port } from '@reeve/command/input/numbers';
 import { clientTls } from '@reeve/command/input/tls-files';
+import type { TaskId } from '@reeve/tasks';
+import type { ServedTaskLogs, TaskLogs } from '@reeve/worker';
+import type { Command } from 'commander';
 
 /** The logs of deleted tasks are never served, and are discarded this often. */
 const SWEEP_INTERVAL_MS = 10 * 60_000;

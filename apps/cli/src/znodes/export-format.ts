@@ -1,7 +1,7 @@
 import type { Acl } from '@reeve/client';
-import * as z from 'zod';
 import { CliError } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
+import * as z from 'zod';
 import { parseAcl } from '../input/access-list.ts';
 import { permsText } from '../output/znode.ts';
 import { type DataText, fromDataText, toDataText } from './data-text.ts';

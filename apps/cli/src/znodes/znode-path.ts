@@ -1,5 +1,5 @@
-import { validatePath, validateSequentialPath } from '@reeve/wire';
 import { quote, usageError } from '@reeve/command/cli-error';
+import { validatePath, validateSequentialPath } from '@reeve/wire';
 
 /** A `numbered` path may end in a slash, because the sequence number becomes the name. */
 export type Naming = 'whole' | 'numbered';

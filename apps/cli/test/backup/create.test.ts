@@ -1,7 +1,4 @@
 import { expect, jest, test } from '@jest/globals';
-import { sleep } from '@reeve/base/timers';
-import { hashBlob } from '@reeve/task-store';
-import { encodeHistoryRecord, Layout, newTaskId } from '@reeve/tasks';
 import { findFreshMs } from '@reeve/backup/backup-schedule';
 import { BlobCopier } from '@reeve/backup/create/blob-copier';
 import { copyUntilStable } from '@reeve/backup/create/copy-until-stable';
@@ -9,6 +6,9 @@ import { listSnapshotBlobs } from '@reeve/backup/create/list-snapshot-blobs';
 import { toSnapshotClient } from '@reeve/backup/create/snapshot-client';
 import { requireSuccessor } from '@reeve/backup/create/take-backup';
 import { ObjectWriter, readBlobIndex } from '@reeve/backup/repository/stored-files';
+import { sleep } from '@reeve/base/timers';
+import { hashBlob } from '@reeve/task-store';
+import { encodeHistoryRecord, Layout, newTaskId } from '@reeve/tasks';
 import { createRepository, makeManifest } from './memory-repository.ts';
 
 const toBlob = (id: string) => ({ id, bytes: id.length, sha256: hashBlob(id), preview: '' });

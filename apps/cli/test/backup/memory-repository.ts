@@ -1,8 +1,8 @@
-import { collect } from '@reeve/history/backup';
-import { hashBlob } from '@reeve/task-store';
 import type { Manifest } from '@reeve/backup/repository/manifest';
 import { Repository } from '@reeve/backup/repository/repository';
 import { FileWriter, ObjectWriter } from '@reeve/backup/repository/stored-files';
+import { collect } from '@reeve/history/backup';
+import { hashBlob } from '@reeve/task-store';
 
 /** @param beforeCall runs before each call of the backend, so that a test can interleave others */
 export function createRepository(beforeCall: () => Promise<void> = async () => {}) {

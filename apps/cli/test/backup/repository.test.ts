@@ -1,7 +1,4 @@
 import { expect, test } from '@jest/globals';
-import { collect } from '@reeve/history/backup';
-import { hashBlob } from '@reeve/task-store';
-import { seededRandom } from '@reeve/testkit';
 import { LOCK_EXPIRY_MS, RepositoryLock, withBackupLock } from '@reeve/backup/repository/locks';
 import { decodeManifest, encodeManifest, sortBackups } from '@reeve/backup/repository/manifest';
 import { pruneBackups, selectExpired } from '@reeve/backup/repository/prune';
@@ -9,6 +6,9 @@ import { openRepository, type Repository } from '@reeve/backup/repository/reposi
 import { FileWriter, ObjectWriter, readFile, readLines } from '@reeve/backup/repository/stored-files';
 import { findBackup, verifyBackup } from '@reeve/backup/repository/verify';
 import { StageProgress } from '@reeve/backup/stage-progress';
+import { collect } from '@reeve/history/backup';
+import { hashBlob } from '@reeve/task-store';
+import { seededRandom } from '@reeve/testkit';
 import { addBackup, createRepository, makeManifest } from './memory-repository.ts';
 
 const options = { signal: new AbortController().signal, progress: new StageProgress() };

@@ -1,8 +1,8 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { temporaryDirectory } from '@reeve/testkit';
 import type { takeBackup as TakeBackup } from '@reeve/backup/create/take-backup';
 import * as progressModule from '@reeve/command/output/progress';
 import { resolveSettings } from '@reeve/command/settings';
+import { temporaryDirectory } from '@reeve/testkit';
 import { captureOutput } from '../capture-output.ts';
 
 const takeBackup = jest.fn<typeof TakeBackup>();

@@ -1,7 +1,7 @@
 import { CodedError, DURATION_MS_MAX, messageOf, nearest } from '@reeve/base';
 import type { ReeveFacts, SubmitOptions, TaskRequest } from '@reeve/sdk';
-import { commandTaskSchema, handlerTaskSchema } from '@reeve/sdk-core/options/option-schemas';
 import { resolveOptions } from '@reeve/sdk/requests';
+import { commandTaskSchema, handlerTaskSchema } from '@reeve/sdk-core/options/option-schemas';
 import * as z from 'zod';
 import { quote } from '../cli-error.ts';
 import { parseDuration } from './duration.ts';

@@ -1,5 +1,5 @@
 import type { ProblemDetails } from '@reeve/console/answers';
-import type { LogWindow } from './log-window.ts';
+import type { LogWindow } from '../run/model/log-window.ts';
 import { toMaskQuery } from './revealed.ts';
 import { Store } from './store.ts';
 

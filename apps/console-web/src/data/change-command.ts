@@ -1,7 +1,7 @@
 import { parseTime } from '@reeve/console/moment';
+import { TIME_NAMES } from '../components/time/time-names.ts';
 import type { Filter } from './address.ts';
 import { shellWord } from './shell-word.ts';
-import { TIME_NAMES } from './time-names.ts';
 
 type Value = string | number | boolean | undefined;
 

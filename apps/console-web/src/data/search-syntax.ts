@@ -1,7 +1,8 @@
 /* The grammar of the search box: `field:value`, `tag=value` and plain words, in any order. Quotes make text literal. */
+
+import { TIME_NAMES } from '../components/time/time-names.ts';
 import type { Filter } from './address.ts';
 import { statusFilter, TASK_STATUSES } from './task-status.ts';
-import { TIME_NAMES } from './time-names.ts';
 
 /** Filter fields in display order. */
 export const FILTER_NAMES = [

@@ -3,7 +3,7 @@ import { JsonView } from '../components/text/json-view.tsx';
 import { LargeValue } from '../components/text/large-value.tsx';
 import { iconOf, StatusBadge } from '../components/text/status.tsx';
 import { Time } from '../components/text/text.tsx';
-import { listTryPeriods, type RunEvent } from '../data/run-events.ts';
+import { listTryPeriods, type RunEvent } from './model/run-events.ts';
 import { StepTries } from './step-tries.tsx';
 import { ErrorDetails } from './task-error.tsx';
 import { TimelineRow, WideRow } from './timeline.tsx';

@@ -1,7 +1,7 @@
 import { Fragment } from 'preact';
 import { countText, durationText, numberText } from '../components/text/format.ts';
 import { StatusBadge } from '../components/text/status.tsx';
-import { type Fold, summarize } from '../data/step-folds.ts';
+import { type Fold, summarize } from './model/step-folds.ts';
 import { TimelineRow } from './timeline.tsx';
 
 interface Props {

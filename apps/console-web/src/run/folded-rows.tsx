@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useCallback, useMemo, useState } from 'preact/hooks';
 import { numberText } from '../components/text/format.ts';
+import { FoldRow } from './fold-row.tsx';
 import {
   type Fold,
   type FoldView,
@@ -10,8 +11,7 @@ import {
   listLines,
   type StepSearch,
   searchSteps,
-} from '../data/step-folds.ts';
-import { FoldRow } from './fold-row.tsx';
+} from './model/step-folds.ts';
 import { RowContext, WideRow } from './timeline.tsx';
 
 const MATCHES_PER_PAGE = 50;

@@ -1,8 +1,8 @@
 import { useEffect } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
 import { reveal, revealedTask } from '../data/revealed.ts';
-import type { Run } from '../data/run-events.ts';
 import { useStore } from '../data/store.ts';
+import type { Run } from './model/run-events.ts';
 
 /** Says that sensitive values are masked, and offers a user with the right to reveal them. */
 export function RevealButton({ run: { task, journal } }: { readonly run: Run }) {

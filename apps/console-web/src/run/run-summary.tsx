@@ -9,8 +9,8 @@ import { StatusIcon } from '../components/text/status.tsx';
 import { CopyButton, Since, Time } from '../components/text/text.tsx';
 import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { useNow } from '../data/clock.ts';
-import { earliestStart, runStart, toStatusFields } from '../data/run-events.ts';
 import { type Status, toBadgeStatus } from '../data/task-status.ts';
+import { earliestStart, runStart, toStatusFields } from './model/run-events.ts';
 import { ErrorDetails } from './task-error.tsx';
 
 /** The id, duration and main times of a task, followed by its current wait and its error. */

@@ -1,5 +1,5 @@
 import { countText, numberText } from '../components/text/format.ts';
-import { countStates, type Item, isSearching, type StepSearch, searchSteps } from '../data/step-folds.ts';
+import { countStates, type Item, isSearching, type StepSearch, searchSteps } from './model/step-folds.ts';
 
 /** Fewer steps are easier to read than to search. */
 const SEARCHED_MIN = 8;

@@ -2,7 +2,7 @@ import { durationText } from '../components/text/format.ts';
 import { JsonView } from '../components/text/json-view.tsx';
 import { StatusIcon } from '../components/text/status.tsx';
 import { TerminalText, TextBlock, Time } from '../components/text/text.tsx';
-import type { Try } from '../data/run-events.ts';
+import type { Try } from './model/run-events.ts';
 import { ErrorDetails } from './task-error.tsx';
 
 const SUMMARY_CHARACTERS_MAX = 120;

@@ -4,10 +4,10 @@ import { countText, numberText, sizeText } from '../components/text/format.ts';
 import { TerminalText } from '../components/text/text.tsx';
 import { BACKGROUND_REFRESH, fetchLog, type RequestError } from '../data/api.ts';
 import { liveState } from '../data/live.ts';
-import { searchLog } from '../data/log-search.ts';
-import { decodeLog, type LogWindow, withEarlier, withLater } from '../data/log-window.ts';
 import { toMaskQuery } from '../data/revealed.ts';
 import { useStore } from '../data/store.ts';
+import { searchLog } from './model/log-search.ts';
+import { decodeLog, type LogWindow, withEarlier, withLater } from './model/log-window.ts';
 import { MaskedNotice } from './reveal-button.tsx';
 
 /** Bytes fetched per request, starting from the end of the log. */

@@ -8,15 +8,15 @@ import { State, StatusBadge, StatusIcon } from '../components/text/status.tsx';
 import { isWorkflow, shortId, taskName, trimPreview } from '../components/text/task-name.ts';
 import { TerminalText, Time } from '../components/text/text.tsx';
 import { tasksHref, toQuery } from '../data/address.ts';
-import type { Run } from '../data/run-events.ts';
-import { CHILDREN_PER_PAGE, findActivity, listItems, type RunItem, toChildItem } from '../data/run-items.ts';
 import { countOf, statusFilter, TASK_STATUSES, type TaskStatus } from '../data/task-status.ts';
 import { usePreviews } from '../data/use-previews.ts';
 import { useQuery } from '../data/use-query.ts';
-import { useRun } from '../data/use-run.ts';
-import { countStepTasks, describeRole } from '../data/workflow-steps.ts';
 import { EventRow } from './event-row.tsx';
 import { type Finder, FoldedRows } from './folded-rows.tsx';
+import type { Run } from './model/run-events.ts';
+import { CHILDREN_PER_PAGE, findActivity, listItems, type RunItem, toChildItem } from './model/run-items.ts';
+import { useRun } from './model/use-run.ts';
+import { countStepTasks, describeRole } from './model/workflow-steps.ts';
 import { TimelineRow, useActivity, WideRow } from './timeline.tsx';
 
 // The components of this file are mutually recursive: a task has steps and children, which are tasks.

@@ -2,7 +2,7 @@ import type { ChunkEvent } from '@reeve/sdk';
 import { formatValue } from '@reeve/tasks/value-text';
 import { Section } from '../components/layout/section.tsx';
 import { JsonView } from '../components/text/json-view.tsx';
-import { useStreams } from '../data/use-streams.ts';
+import { useStreams } from './model/use-streams.ts';
 import { MaskedNotice } from './reveal-button.tsx';
 
 /** Laying out more text than this on every update blocks the page. */

@@ -3,9 +3,6 @@ import { useContext, useEffect, useLayoutEffect, useRef, useState } from 'preact
 import { countText, durationText } from '../components/text/format.ts';
 import { Icon, type IconName } from '../components/text/icon.tsx';
 import { TerminalText } from '../components/text/text.tsx';
-import { useNow } from '../data/clock.ts';
-import type { Period } from '../data/run-events.ts';
-import type { Status } from '../data/task-status.ts';
 import {
   type Activity,
   buildScale,
@@ -14,7 +11,10 @@ import {
   listTicks,
   locate,
   type TimeScale,
-} from '../data/time-scale.ts';
+} from '../components/time/time-scale.ts';
+import { useNow } from '../data/clock.ts';
+import type { Status } from '../data/task-status.ts';
+import type { Period } from './model/run-events.ts';
 
 /** The time axis that all rows share. */
 interface Axis {

@@ -4,14 +4,14 @@ import { useMemo } from 'preact/hooks';
 import { durationText, numberText } from '../components/text/format.ts';
 import { StatusIcon } from '../components/text/status.tsx';
 import { type Filter, tasksHref } from '../data/address.ts';
-import type { Run } from '../data/run-events.ts';
+import type { Run } from './model/run-events.ts';
 import {
   countFailedTasks,
   countStepTasks,
   describeDependencies,
   describeRole,
   stepStatus,
-} from '../data/workflow-steps.ts';
+} from './model/workflow-steps.ts';
 
 const NODE = { width: 168, height: 54 };
 const MARGIN = 2;

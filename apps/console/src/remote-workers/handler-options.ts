@@ -1,8 +1,8 @@
 import { messageOf } from '@reeve/base';
 import { findBatchProblem, type RunOptionsByHandler } from '@reeve/execution/remote';
 import type { HandlerDefaults } from '@reeve/sdk';
-import { checkSubscriber, pickStartOptions, requireEventName, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { buildSpec, toDeclaredOptions } from '@reeve/sdk/requests';
+import { checkSubscriber, pickStartOptions, requireEventName, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { type Declarations, FALLBACK_HANDLER, findPathProblem, RELEASE_LABEL } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { Registration } from './turn-schemas.ts';

@@ -2,8 +2,8 @@
 
 import { ignoreCodes } from '@reeve/base';
 import type { FollowedEvent, ScheduleReport, TaskReport } from '@reeve/sdk';
-import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import { getSession } from '@reeve/sdk/following';
+import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import type { TaskSpec } from '@reeve/tasks';
 import { containsMask, MASK } from '@reeve/tasks';
 import * as z from 'zod';

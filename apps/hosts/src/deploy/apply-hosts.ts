@@ -1,6 +1,6 @@
-import { refusal } from '@reeve/command/cli-error';
-import { withAccess } from '@reeve/command/access/with-access';
 import { listSkipped, type NamespaceAccess, visitOtherNamespaces } from '@reeve/command/access/each-namespace';
+import { withAccess } from '@reeve/command/access/with-access';
+import { refusal } from '@reeve/command/cli-error';
 import { readMembers } from '../members-actions.ts';
 import { APPLIED_FILE, markApplied } from '../rotate-secrets.ts';
 import type { Deployment } from './deployment.ts';

@@ -1,7 +1,7 @@
 import { codeOf } from '@reeve/base';
 import { refusal } from '@reeve/command/cli-error';
-import { changeMembers, readMembers } from '../members-actions.ts';
 import { parseIdentities } from '@reeve/command/input/identities';
+import { changeMembers, readMembers } from '../members-actions.ts';
 import { updateCluster, writeUpdate } from '../update-cluster.ts';
 import { applyHosts } from './apply-hosts.ts';
 import type { Deployment } from './deployment.ts';

@@ -1,12 +1,12 @@
 import { messageOf } from '@reeve/base';
-import { isDrained, type WorkerProcess } from '@reeve/fleets';
-import type { StoredHost } from '@reeve/task-store/fleets';
-import { waitForFleetWorkers } from './wait-for-workers.ts';
 import { retryOnConflict, withFleets } from '@reeve/command/fleet-access';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import { isDrained, type WorkerProcess } from '@reeve/fleets';
+import type { StoredHost } from '@reeve/task-store/fleets';
 import type { Deployment } from './deployment.ts';
 import { awaitHealth } from './health.ts';
 import { findAgentName, type Host } from './host-plan.ts';
+import { waitForFleetWorkers } from './wait-for-workers.ts';
 
 /**
  * The reason stored with the drains of these commands. They lift only those, even in a later run, and never an

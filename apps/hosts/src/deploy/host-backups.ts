@@ -1,10 +1,10 @@
-import { z } from 'zod';
 import { type ListedBackup, listManifests, sortBackups } from '@reeve/backup/repository/manifest';
 import { selectBackup } from '@reeve/backup/repository/verify';
 import { type Candidate, requireComplete } from '@reeve/backup/restore/choose-backup';
 import { CliError, quote } from '@reeve/command/cli-error';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { shellQuote } from '@reeve/command/output/format';
+import { z } from 'zod';
 import { SERVE_CONFIG } from '../serve-files.ts';
 import type { Deployment } from './deployment.ts';
 import type { WantedHost } from './host-plan.ts';

@@ -1,5 +1,5 @@
-import type { EnsembleView } from '@reeve/console/ensemble';
 import { refusal } from '@reeve/command/cli-error';
+import type { EnsembleView } from '@reeve/console/ensemble';
 import { checksum, type DataPaths, ETC, type HostState } from './host-state.ts';
 
 /** Running processes read these files again. Each group goes to all hosts in turn, so that each accepts the others' new secrets. */

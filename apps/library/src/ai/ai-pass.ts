@@ -1,6 +1,6 @@
 import { DoNotRetry } from '@reeve/sdk-core/handlers';
-import { ReeveError } from '@reeve/sdk-core/http';
 import { setReturnCheck } from '@reeve/sdk-core/handlers/return-check';
+import { ReeveError } from '@reeve/sdk-core/http';
 import { type AiContext, NAME_LENGTH_MAX } from './ai-context.ts';
 import type { RequestedCall, ToolResult, WrappedTool } from './tool-call.ts';
 

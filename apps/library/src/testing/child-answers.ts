@@ -11,9 +11,9 @@ import {
   type TaskReport,
   type TaskStatus,
 } from '@reeve/sdk';
+import { buildCommonSpec, buildSpec, checkStoredTask } from '@reeve/sdk/requests';
 import { childId } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
-import { buildCommonSpec, buildSpec, checkStoredTask } from '@reeve/sdk/requests';
 
 /** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;

@@ -1,11 +1,11 @@
 import { isAbsolute, relative } from 'node:path';
 import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { memoryLimitBytes } from '@reeve/base/platform';
-import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE } from '@reeve/tasks/namespace-name';
 import { quote } from '@reeve/command/cli-error';
 import { parseDuration } from '@reeve/command/input/duration';
 import { isLoopback } from '@reeve/command/input/listen-host';
 import { findSignInConflicts } from '@reeve/command/input/sign-in';
+import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE } from '@reeve/tasks/namespace-name';
 import { locateData } from '../data-layout.ts';
 import { findOwnMember, locateCoordinator, locateHistory, locateHttp } from '../endpoints.ts';
 import { deriveSettings, formatMember, generateZooCfg } from '../zoo-cfg.ts';

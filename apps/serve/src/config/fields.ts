@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import { messageOf } from '@reeve/base';
-import { z } from 'zod';
 import { CliError, quote, usageError } from '@reeve/command/cli-error';
 import { duration, sessionDuration } from '@reeve/command/input/duration';
 import { readableFiles } from '@reeve/command/input/files';
@@ -9,6 +8,7 @@ import { requireLocalPath } from '@reeve/command/input/local-path';
 import { memoryWithin } from '@reeve/command/input/memory';
 import { type Bounds, wholeNumber } from '@reeve/command/input/numbers';
 import { readTextSync } from '@reeve/command/input/text-input';
+import { z } from 'zod';
 
 /** What the values of a configuration file refer to. */
 export interface Surroundings {

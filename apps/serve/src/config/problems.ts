@@ -1,6 +1,6 @@
 import { nearest } from '@reeve/base';
-import type { z } from 'zod';
 import { quote } from '@reeve/command/cli-error';
+import type { z } from 'zod';
 
 /** A mistake in the configuration, at the key that is to be changed. */
 export interface Problem {

@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
-import { isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 import { usageError } from '@reeve/command/cli-error';
 import { readText } from '@reeve/command/input/text-input';
 import { readYaml, textBelow } from '@reeve/command/input/yaml';
+import { isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 import { type Problem, toProblems } from './problems.ts';
 import { createJsonSchema, createSchema, type ServeConfig } from './schema.ts';
 

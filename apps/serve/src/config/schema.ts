@@ -1,7 +1,4 @@
 import { ROLES } from '@reeve/access/roles';
-import { parseGrant } from '@reeve/console/grants';
-import { parseTableName } from '@reeve/relay/schema';
-import { z } from 'zod';
 import { usageError } from '@reeve/command/cli-error';
 import { archiveSize } from '@reeve/command/input/memory';
 import { namespaceName, outboxName, plainName, queueName } from '@reeve/command/input/names';
@@ -11,6 +8,9 @@ import { headerName, proxyAddress } from '@reeve/command/input/proxy';
 import { parseRoleHolder } from '@reeve/command/input/role-holder';
 import { groupsSeparator, issuerUrl, sessionLifetime } from '@reeve/command/input/sign-in';
 import { checkedRoot, LOG_LEVELS } from '@reeve/command/settings';
+import { parseGrant } from '@reeve/console/grants';
+import { parseTableName } from '@reeve/relay/schema';
+import { z } from 'zod';
 import { attempt, component, createFields, type Fields, type Surroundings, section } from './fields.ts';
 import type { KeySchema } from './problems.ts';
 

@@ -5,7 +5,12 @@ import type { Readable, Writable } from 'node:stream';
 import { deferred, messageOf } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import type { ReplayReport } from '@reeve/durable/release-check/release-report';
-import { type DeclaredHandler, type FromCode, replayTask, toRemoteCode } from '@reeve/durable/release-check/task-replay';
+import {
+  type DeclaredHandler,
+  type FromCode,
+  replayTask,
+  toRemoteCode,
+} from '@reeve/durable/release-check/task-replay';
 import { ReplayError, type ReplayRequest, toEndedError } from './replay-request.ts';
 
 const PYTHON = process.platform === 'win32' ? 'python' : 'python3';

@@ -3,8 +3,8 @@ import { Worker } from 'node:worker_threads';
 import { messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { ChildState } from '@reeve/durable/release-check';
-import { collectRunOptions, findCurrentAttempt, WorkerHooks } from '@reeve/execution/runtime';
 import { TaskChecker } from '@reeve/durable/release-check/task-checker';
+import { collectRunOptions, findCurrentAttempt, WorkerHooks } from '@reeve/execution/runtime';
 import type { TaskId } from '@reeve/tasks';
 import {
   batchMessages,

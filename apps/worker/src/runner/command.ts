@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { StringDecoder } from 'node:string_decoder';
+import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/attempts/attempt';
 import { programName } from '@reeve/base';
 import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
-import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/attempts/attempt';
 import type { TaskError, Work } from '@reeve/tasks';
 import { RECORD_BYTES_MAX } from '@reeve/tasks/task';
 import { toDeviceVariables } from '../protocol/device-variables.ts';

@@ -1,7 +1,13 @@
 import { pathToFileURL } from 'node:url';
 import { CodedError, messageOf } from '@reeve/base';
 import { describeThrown, type HostedHandler, type WorkerHooks } from '@reeve/execution/runtime';
-import { type Handler, handlersOf, isHandler, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk-core/handlers';
+import {
+  type Handler,
+  handlersOf,
+  isHandler,
+  isWorkerDefinition,
+  type WorkerDefinition,
+} from '@reeve/sdk-core/handlers';
 import { isInstance } from '@reeve/sdk-core/in-handler';
 
 export interface ModuleFacts {

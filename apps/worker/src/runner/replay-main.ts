@@ -1,8 +1,8 @@
 /* The process in which `reeve tasks replay` loads the handlers and runs one task. It has no session and no credentials. */
 import { messageOf } from '@reeve/base';
 import type { ChildState } from '@reeve/durable/release-check';
-import { findCurrentAttempt, WorkerHooks } from '@reeve/execution/runtime';
 import { replayTask } from '@reeve/durable/release-check/task-replay';
+import { findCurrentAttempt, WorkerHooks } from '@reeve/execution/runtime';
 import type { TaskId } from '@reeve/tasks';
 import type { FromReplay, ToReplay } from '../protocol/check-messages.ts';
 import { loadHandlers } from './load-handlers.ts';

@@ -1,7 +1,7 @@
 import { readSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { setTimeout } from '@reeve/base/timers';
 import { monotonicMs } from '@reeve/attempts/attempt/monotonic-clock';
+import { setTimeout } from '@reeve/base/timers';
 import { LineSplitter } from '../protocol/line-splitter.ts';
 
 const READ_BYTES = 4_096;

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
-import { sleep } from '@reeve/base/timers';
 import { type AttemptResult, excuseAfterSignal } from '@reeve/attempts/attempt';
+import { sleep } from '@reeve/base/timers';
 
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 

@@ -9,11 +9,11 @@ import {
   silent,
 } from '@reeve/base';
 import { type Acl, FRAME_BYTES_MAX, type SessionId } from '@reeve/wire';
+import type { SaslCredentials } from './auth/sasl-login.ts';
+import { type ClientTls, getSecureContext } from './auth/tls.ts';
 import { clientError } from './client-error.ts';
 import { type ConnectString, parseConnectString } from './hosts.ts';
-import { monotonicClock } from './monotonic-clock.ts';
-import type { SaslCredentials } from './sasl-login.ts';
-import { type ClientTls, getSecureContext } from './tls.ts';
+import { monotonicClock } from './session/monotonic-clock.ts';
 import type { WriteLimit } from './write-limit.ts';
 
 /**

@@ -35,9 +35,9 @@ import type {
 } from './coordination.ts';
 import { type Call, Request } from './request.ts';
 import { MULTI_READ_PARTS_MAX } from './server-limits.ts';
-import { Session } from './session.ts';
-import { isFinal, type SessionState } from './session-state.ts';
-import { waitPatiently } from './stall-timers.ts';
+import { Session } from './session/session.ts';
+import { isFinal, type SessionState } from './session/session-state.ts';
+import { waitPatiently } from './session/stall-timers.ts';
 import {
   encodedBytes,
   readResult,
@@ -47,8 +47,8 @@ import {
   wirePart,
   wireRead,
 } from './transaction.ts';
-import { WatchHandle } from './watch-handle.ts';
-import type { ArmingRead, OneShotKind } from './watch-registry.ts';
+import { WatchHandle } from './watches/watch-handle.ts';
+import type { ArmingRead, OneShotKind } from './watches/watch-registry.ts';
 import { WriteGate } from './write-gate.ts';
 import type { WriteLimit } from './write-limit.ts';
 

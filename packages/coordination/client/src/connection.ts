@@ -15,7 +15,7 @@ import {
 } from '@reeve/wire';
 import type { TlsSettings } from './client-options.ts';
 import type { Server } from './hosts.ts';
-import { waitPatiently } from './stall-timers.ts';
+import { waitPatiently } from './session/stall-timers.ts';
 
 /** Buffered bytes are flushed at this size instead of at the end of the event loop iteration. */
 const FLUSH_BYTES = 64 * 1024;

@@ -1,5 +1,5 @@
 import type { Acl, AddWatchMode, CreateMode, SessionId, Stat, WatchEventType, WatcherType } from '@reeve/wire';
-import type { SessionState } from './session-state.ts';
+import type { SessionState } from './session/session-state.ts';
 
 export type { Acl, AddWatchMode, CreateMode, SessionId, Stat, WatchEventType, WatcherType } from '@reeve/wire';
 

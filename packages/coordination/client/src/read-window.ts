@@ -1,7 +1,7 @@
 import { onAbort } from '@reeve/base/signals';
 import { clientError } from './client-error.ts';
 import type { RequestOptions } from './coordination.ts';
-import { waitPatiently } from './stall-timers.ts';
+import { waitPatiently } from './session/stall-timers.ts';
 
 /** No further bulk read is sent while replies of this size are expected. Any other request waits behind them. */
 export const WINDOW_BYTES = 512 * 1024;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { DeliveryOrder } from '../src/delivery-order.ts';
+import { DeliveryOrder } from '../src/watches/delivery-order.ts';
 
 /** Delivers as the session does: a response goes out immediately unless deliveries are held. */
 function deliver(order: DeliveryOrder, kind: 'reply' | 'event', then: () => void): void {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { heartbeat, idleTickMs, tickMs } from '../src/heartbeat.ts';
+import { heartbeat, idleTickMs, tickMs } from '../src/session/heartbeat.ts';
 
 const TIMEOUT_MS = 3_000;
 const quiet = {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { suspendAwareClock } from '../src/monotonic-clock.ts';
+import { suspendAwareClock } from '../src/session/monotonic-clock.ts';
 
 const HOUR_MS = 3_600_000;
 

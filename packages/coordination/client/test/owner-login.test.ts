@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { formatOwnerFile } from '@reeve/wire';
-import { findOwnerCredentials } from '../src/owner-login.ts';
+import { findOwnerCredentials } from '../src/auth/owner-login.ts';
 
 const password = 'ab'.repeat(32);
 const ENDS = { localAddress: '127.0.0.1', localPort: 0x9000, remoteAddress: '127.0.0.1', remotePort: 2181 };

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { CodedError } from '@reeve/base';
-import { retryStart } from '../src/retry-start.ts';
+import { retryStart } from '../src/session/retry-start.ts';
 
 const coded = (code: string, cause?: unknown) => new CodedError({ code }, code, { cause });
 

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import { connect } from '@reeve/client';
 import { SASL_REALM, SASL_URI, saslChallenge, saslDirectives, saslProof } from '@reeve/wire';
+import { SaslLogin } from '../src/auth/sasl-login.ts';
 import { completeOptions } from '../src/client-options.ts';
-import { SaslLogin } from '../src/sasl-login.ts';
 import { ScriptedServer } from './scripted-server.ts';
 
 const md5 = (bytes: Buffer): Buffer => createHash('md5').update(bytes).digest();

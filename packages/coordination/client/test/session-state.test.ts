@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { isFinal, nextState, type SessionEvent, type SessionState } from '../src/session-state.ts';
+import { isFinal, nextState, type SessionEvent, type SessionState } from '../src/session/session-state.ts';
 
 const expected: Record<SessionState, Record<SessionEvent, SessionState>> = {
   connecting: {

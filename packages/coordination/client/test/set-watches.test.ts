@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { ops, Writer } from '@reeve/wire';
-import { SET_WATCHES_BYTES_MAX, type SetWatchesPacket, setWatchesPackets } from '../src/set-watches.ts';
+import { SET_WATCHES_BYTES_MAX, type SetWatchesPacket, setWatchesPackets } from '../src/watches/set-watches.ts';
 
 const none = { data: [], absent: [], children: [], persistent: [], recursive: [] };
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { StallDetector, waitPatiently } from '../src/stall-timers.ts';
+import { StallDetector, waitPatiently } from '../src/session/stall-timers.ts';
 
 function holdUp(ms: number): void {
   for (const until = performance.now() + ms; performance.now() < until;);

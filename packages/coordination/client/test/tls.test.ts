@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { expect, test } from '@jest/globals';
 import { atTestEnd, CertificateAuthority, temporaryDirectory } from '@reeve/testkit';
+import { followTlsFiles, getSecureContext } from '../src/auth/tls.ts';
 import { createClient } from '../src/client.ts';
-import { followTlsFiles, getSecureContext } from '../src/tls.ts';
 
 const authority = new CertificateAuthority();
 

@@ -1,6 +1,6 @@
 import { TRANSFER_PATHS, type Tree, TreeSender } from '@reeve/tree';
 import { type ErrorName, type Identity, NO_SESSION, ops, type Stat, type Writer } from '@reeve/wire';
-import type { Connection, Proposal } from './connection.ts';
+import type { Connection, Proposal } from './clients/connection.ts';
 
 /** Each transfer buffers the writes that its client has not read yet. */
 const TRANSFERS_MAX = 2;

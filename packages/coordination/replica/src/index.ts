@@ -6,14 +6,14 @@ export {
   type MeasureSubtree,
 } from '@reeve/tree';
 export { counterOf, type Entry, epochOf, nextZxid } from '@reeve/zab';
-export type { AuditedOperation, AuditNote } from './audit.ts';
+export type { AuditedOperation, AuditNote } from './auth/audit.ts';
+export type { SaslOptions } from './auth/sasl-exchange.ts';
+export { KNOWN_PASSWORD } from './clients/connection.ts';
 export { isDisputed } from './comparison/comparisons.ts';
-export { KNOWN_PASSWORD } from './connection.ts';
 export * from './event.ts';
 export { membershipText } from './membership-text.ts';
 export { type ReplicaOptions, replicaDefaults } from './options.ts';
 export * from './outbox.ts';
 export { Replica } from './replica.ts';
-export type { SaslOptions } from './sasl-exchange.ts';
 export type { Session } from './sessions.ts';
 export type { ConnectionStatus, ReplicaStatus } from './status.ts';

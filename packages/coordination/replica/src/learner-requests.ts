@@ -1,13 +1,13 @@
 import type { Preparation, Pressure } from '@reeve/tree';
 import type { Identity, Reader, SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
+import type { Connections } from './clients/connections.ts';
+import { findOperation } from './clients/routes.ts';
 import type { Comparisons } from './comparison/comparisons.ts';
-import type { Connections } from './connections.ts';
 import { type StepContext, timingSafeEqual } from './leader-service.ts';
 import { type MemberMessage, readMemberMessage, readResources, sendMemberMessage } from './member-messages.ts';
 import type { ProposalQueue } from './proposal-queue.ts';
 import type { Proposer } from './proposer.ts';
-import { findOperation } from './routes.ts';
 import type { SessionCloser } from './session-closer.ts';
 import type { Session, Sessions } from './sessions.ts';
 import type { Syncs } from './syncs.ts';

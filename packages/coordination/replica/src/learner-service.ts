@@ -1,17 +1,17 @@
 import type { Pressure, Txn } from '@reeve/tree';
 import { type ConnectRequest, ops, type Reader, type RequestOf, type SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
-import type { AuditTrail } from './audit.ts';
-import type { ClientService, Frame } from './client-service.ts';
+import type { AuditTrail } from './auth/audit.ts';
+import type { ClientService, Frame } from './clients/client-service.ts';
+import type { Barrier, Connection, Forwarded, Proposal, Question } from './clients/connection.ts';
+import type { Connections } from './clients/connections.ts';
+import type { ReplyOrder } from './clients/reply-order.ts';
+import type { ReplyWriter } from './clients/reply-writer.ts';
 import type { Comparisons } from './comparison/comparisons.ts';
-import type { Barrier, Connection, Forwarded, Proposal, Question } from './connection.ts';
-import type { Connections } from './connections.ts';
 import { type MemberMessage, readMemberMessage, writeMemberMessage, writeResources } from './member-messages.ts';
 import type { Outbox } from './outbox.ts';
 import type { ProposalQueue } from './proposal-queue.ts';
 import { multiOps } from './proposer.ts';
-import type { ReplyOrder } from './reply-order.ts';
-import type { ReplyWriter } from './reply-writer.ts';
 import type { Session, Sessions } from './sessions.ts';
 
 /** The request header: xid and opcode. */

@@ -1,9 +1,9 @@
 import type { ClassifyWrite, WriteRules } from '@reeve/tree';
 import type { SessionId } from '@reeve/wire';
 import type { ZabOptions } from '@reeve/zab';
+import type { SaslOptions } from './auth/sasl-exchange.ts';
 import type { ParseServerSpec } from './membership-text.ts';
 import type { Standing } from './outbox.ts';
-import type { SaslOptions } from './sasl-exchange.ts';
 
 /** The options of a replica. A replica has no clock, randomness or cryptography of its own. */
 export interface ReplicaOptions extends WriteRules {

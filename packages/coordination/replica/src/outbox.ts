@@ -1,7 +1,7 @@
 import type { QuotaExcess } from '@reeve/tree';
 import { type SessionId, Writer } from '@reeve/wire';
 import type { Entry, Membership } from '@reeve/zab';
-import type { AuditNote } from './audit.ts';
+import type { AuditNote } from './auth/audit.ts';
 import type { ComparisonResult } from './comparison/verdict.ts';
 import type { ConnectionId } from './event.ts';
 import { MemberOutbox } from './member-outbox.ts';

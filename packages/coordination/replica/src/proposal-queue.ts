@@ -2,7 +2,7 @@ import { BoundedQueue, invariant } from '@reeve/base';
 import { encodeTxn } from '@reeve/tree';
 import { Writer } from '@reeve/wire';
 import type { Membership, Origin, Zab } from '@reeve/zab';
-import type { Barrier, Proposal } from './connection.ts';
+import type { Barrier, Proposal } from './clients/connection.ts';
 import type { Outbox } from './outbox.ts';
 
 /** Queues the proposals and barriers of this member in zxid order until they commit. */

@@ -13,7 +13,7 @@ import {
 } from '@reeve/tree';
 import { type ErrorName, type Identity, type MultiPart, NO_SESSION, type OpName, type RequestOf } from '@reeve/wire';
 import type { Membership, Origin } from '@reeve/zab';
-import type { Barrier, Connection, Proposal } from './connection.ts';
+import type { Barrier, Connection, Proposal } from './clients/connection.ts';
 import { MEMBERSHIP_PATH, membershipText } from './membership-text.ts';
 import type { ProposalQueue } from './proposal-queue.ts';
 import { type EnsembleState, hasSupportedIds, planReconfiguration } from './reconfiguration.ts';

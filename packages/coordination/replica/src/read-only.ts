@@ -1,9 +1,9 @@
 import type { ConnectRequest, RequestOf } from '@reeve/wire';
-import type { ClientService } from './client-service.ts';
-import type { Connection, Question } from './connection.ts';
-import type { Connections } from './connections.ts';
-import type { ReplyOrder } from './reply-order.ts';
-import type { ReplyWriter } from './reply-writer.ts';
+import type { ClientService } from './clients/client-service.ts';
+import type { Connection, Question } from './clients/connection.ts';
+import type { Connections } from './clients/connections.ts';
+import type { ReplyOrder } from './clients/reply-order.ts';
+import type { ReplyWriter } from './clients/reply-writer.ts';
 import type { Sessions } from './sessions.ts';
 
 export interface ReadOnlyOptions {

@@ -1,11 +1,11 @@
 import { SESSION_OVER, type Tree } from '@reeve/tree';
 import type { SessionId } from '@reeve/wire';
 import type { Origin } from '@reeve/zab';
-import type { Proposal } from './connection.ts';
-import type { Connections } from './connections.ts';
+import type { Proposal } from './clients/connection.ts';
+import type { Connections } from './clients/connections.ts';
+import type { ReplyOrder } from './clients/reply-order.ts';
 import type { Outbox } from './outbox.ts';
 import type { Proposer } from './proposer.ts';
-import type { ReplyOrder } from './reply-order.ts';
 import type { Session, Sessions } from './sessions.ts';
 
 /** The request that closes a session. */

@@ -1,8 +1,8 @@
 import type { Pressure, Tree, Watches } from '@reeve/tree';
 import type { SessionId } from '@reeve/wire';
 import type { ZabStatus } from '@reeve/zab';
+import type { Connections } from './clients/connections.ts';
 import type { ComparisonStatus } from './comparison/comparisons.ts';
-import type { Connections } from './connections.ts';
 import type { ConnectionId, StorageFault } from './event.ts';
 import type { Session, Sessions } from './sessions.ts';
 

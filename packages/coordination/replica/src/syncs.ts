@@ -1,6 +1,6 @@
 import type { MemberId, Zab } from '@reeve/zab';
-import type { Barrier } from './connection.ts';
-import type { Connections } from './connections.ts';
+import type { Barrier } from './clients/connection.ts';
+import type { Connections } from './clients/connections.ts';
 import type { ProposalQueue } from './proposal-queue.ts';
 
 /** The source of a sync: a local connection, or a learner on behalf of its client. */

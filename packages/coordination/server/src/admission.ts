@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
-import type { CoordinatorConfig } from './config.ts';
+import type { CoordinatorConfig } from './config/config.ts';
+import type { Totals } from './monitoring/traffic.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
-import type { Totals } from './traffic.ts';
 
 export interface AdmissionOptions {
   readonly config: Pick<CoordinatorConfig, 'connectionsPerAddressMax' | 'connectionsMax'>;

@@ -4,11 +4,11 @@ import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { ConnectionId } from '@reeve/replica';
 import { FrameSplitter, ops, WireError } from '@reeve/wire';
-import { ConnectionStats } from './connection-stats.ts';
-import { fourLetterWord, type WordRequest } from './four-letter-words.ts';
 import type { Accepted } from './listener.ts';
+import { ConnectionStats } from './monitoring/connection-stats.ts';
+import { fourLetterWord, type WordRequest } from './monitoring/four-letter-words.ts';
+import type { Totals } from './monitoring/traffic.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
-import type { Totals } from './traffic.ts';
 
 /** Unsent output up to this size does not count towards the shared budget. */
 const UNREAD_BYTES_FREE = 64 * 1024;

@@ -1,7 +1,7 @@
 import type { Logger } from '@reeve/base';
 import { Admission } from './admission.ts';
 import { ClientConnection } from './client-connection.ts';
-import type { CoordinatorConfig } from './config.ts';
+import type { CoordinatorConfig } from './config/config.ts';
 import { type Accepted, Listener, type ListenerOptions } from './listener.ts';
 import type { Member } from './member.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';

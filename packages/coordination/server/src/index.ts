@@ -9,14 +9,19 @@ export {
   coordinatorConfig,
   type GivenConfig,
   type MetricsConfig,
-} from './config.ts';
-export { ConfigError, type ConfigFacts, type ConfigProblem } from './config-error.ts';
+} from './config/config.ts';
+export { ConfigError, type ConfigFacts, type ConfigProblem } from './config/config-error.ts';
+export {
+  type ConfigWarning,
+  parseZooCfg,
+  parseZooCfgFiles,
+  type ZooCfg,
+  type ZooCfgFiles,
+  type ZooCfgOptions,
+} from './config/zoo-cfg.ts';
 export { type Coordinator, type CoordinatorOptions, createServer } from './coordinator.ts';
-export { type MonitorValue, monitorLines } from './monitor-value.ts';
-export type { EnsembleConfig, PeerSecurityConfig, PeerTlsConfig } from './peers/ensemble-config.ts';
-export type { LinkFacts } from './peers/link-traffic.ts';
-export { type MemberAddress, parseMemberAddress } from './peers/member-address.ts';
-export type { MemberInfo, ObserverReport, QuorumReport } from './quorum-report.ts';
+export { type MonitorValue, monitorLines } from './monitoring/monitor-value.ts';
+export type { MemberInfo, ObserverReport, QuorumReport } from './monitoring/quorum-report.ts';
 export {
   type ConfigurationReport,
   type ConnectionReport,
@@ -24,7 +29,10 @@ export {
   type LatencyReport,
   type ServerReport,
   type SizeReport,
-} from './report.ts';
+} from './monitoring/report.ts';
+export type { EnsembleConfig, PeerSecurityConfig, PeerTlsConfig } from './peers/ensemble-config.ts';
+export type { LinkFacts } from './peers/link-traffic.ts';
+export { type MemberAddress, parseMemberAddress } from './peers/member-address.ts';
 export { requireClosed, STATISTICS_ONLY, STATISTICS_WORDS } from './security/access-policy.ts';
 export {
   HANDSHAKE_DEFAULTS,
@@ -36,11 +44,3 @@ export {
 } from './security/security-config.ts';
 export { SecurityError, type SecurityFacts } from './security/security-error.ts';
 export { type ListenAddress, ServerError, type ServerFacts } from './server-error.ts';
-export {
-  type ConfigWarning,
-  parseZooCfg,
-  parseZooCfgFiles,
-  type ZooCfg,
-  type ZooCfgFiles,
-  type ZooCfgOptions,
-} from './zoo-cfg.ts';

@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
 import type { Admission } from './admission.ts';
-import type { CoordinatorConfig } from './config.ts';
+import type { CoordinatorConfig } from './config/config.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
 import type { TlsAcceptor } from './security/tls-acceptor.ts';
 import { type ListenAddress, ServerError } from './server-error.ts';

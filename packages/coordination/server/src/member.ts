@@ -5,19 +5,19 @@ import type { AuditNote, ConnectionId, QuotaNote, Replica, ReplicaEvent, Session
 import type { LogFault, LogListener, Storage } from '@reeve/storage';
 import { ByteBudget } from './byte-budget.ts';
 import type { ClientConnection, ConnectionHost, HeldFrame } from './client-connection.ts';
-import type { CoordinatorConfig } from './config.ts';
+import type { CoordinatorConfig } from './config/config.ts';
 import { ConnectThrottle, classifyHandshake } from './connect-throttle.ts';
-import type { TraceMask } from './coordinator-facts.ts';
 import { type DisputeCounter, EnsembleIo } from './ensemble-io.ts';
-import { answer, type WordRequest } from './four-letter-words.ts';
 import type { Ports } from './listener.ts';
+import type { TraceMask } from './monitoring/coordinator-facts.ts';
+import { answer, type WordRequest } from './monitoring/four-letter-words.ts';
+import { CoordinatorReport } from './monitoring/report.ts';
+import type { StorageStatistics } from './monitoring/storage-statistics.ts';
+import { Totals } from './monitoring/traffic.ts';
 import type { Machine } from './pressure/machine.ts';
 import { PressureMonitor } from './pressure/pressure-monitor.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
-import { CoordinatorReport } from './report.ts';
 import type { TlsAcceptor } from './security/tls-acceptor.ts';
-import type { StorageStatistics } from './storage-statistics.ts';
-import { Totals } from './traffic.ts';
 
 /** Above this many response bytes in one turn, a connection's further requests are deferred. */
 const REPLY_BYTES_PER_TURN = 1024 * 1024;

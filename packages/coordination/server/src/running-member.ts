@@ -15,20 +15,20 @@ import { epochOf, type Membership, ZAB_DEFAULTS, type ZabOptions } from '@reeve/
 import { type AuditRecord, auditRecord } from './audit-record.ts';
 import { openClientListeners } from './client-listeners.ts';
 import { readDivergence, readStanding } from './comparison-files.ts';
-import type { CoordinatorConfig } from './config.ts';
+import type { CoordinatorConfig } from './config/config.ts';
 import type { DisputeCounter } from './ensemble-io.ts';
 import { readLineage } from './lineage-file.ts';
 import type { Ports } from './listener.ts';
 import { Member } from './member.ts';
+import { userName } from './monitoring/process-facts.ts';
+import type { CoordinatorReport } from './monitoring/report.ts';
+import { StorageStatistics } from './monitoring/storage-statistics.ts';
 import { formatMemberAddress, parseMemberAddress } from './peers/member-address.ts';
 import type { Machine } from './pressure/machine.ts';
-import { userName } from './process-facts.ts';
-import type { CoordinatorReport } from './report.ts';
 import { findRequiredSchemes } from './security/access-policy.ts';
 import type { OwnerCredential } from './security/generated-secrets.ts';
 import { ownerSaslServer, saslServer } from './security/sasl-users.ts';
 import { firstSessionId, sessionPassword, sessionSecret } from './session-secret.ts';
-import { StorageStatistics } from './storage-statistics.ts';
 
 // The core has no source of randomness, so seed the name hash here, before any tree exists. Clients must not know the
 // seed.

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { atTestEnd, fourLetterWord, RawClient, temporaryDirectory } from '@reeve/testkit';
 import { SASL_REALM, SASL_URI, saslAnswer, saslDirectives } from '@reeve/wire';
-import { coordinatorConfig, type GivenConfig } from '../src/config.ts';
+import { coordinatorConfig, type GivenConfig } from '../src/config/config.ts';
+import { parseZooCfg } from '../src/config/zoo-cfg.ts';
 import { createServer } from '../src/coordinator.ts';
 import { requireClosed } from '../src/security/access-policy.ts';
 import { identityDefaults } from '../src/security/security-config.ts';
-import { parseZooCfg } from '../src/zoo-cfg.ts';
 
 const REFUSED = 'session_closed_require_sasl_auth';
 const LOCAL = 'clientPort=2181\nclientPortAddress=127.0.0.1';

@@ -3,7 +3,7 @@ import { createServer as createNetServer } from 'node:net';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { eventually, fourLetterWord, RawClient, temporaryDirectory } from '@reeve/testkit';
 import { ADD_WATCH_MODES } from '@reeve/wire';
-import { coordinatorConfig, type GivenConfig } from '../src/config.ts';
+import { coordinatorConfig, type GivenConfig } from '../src/config/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
 
 const running: Coordinator[] = [];

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { StorageError } from '@reeve/storage';
 import { RawClient, seededRandom, TEST_SEED, temporaryDirectory } from '@reeve/testkit';
-import { coordinatorConfig } from '../src/config.ts';
+import { coordinatorConfig } from '../src/config/config.ts';
 import { createServer } from '../src/coordinator.ts';
 import { CrashWriter, look } from './crash-writer.ts';
 import { killed, rounds, type Serving, serving } from './serving.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { eventually, fourLetterWord, RawClient, temporaryDirectory } from '@reeve/testkit';
-import { coordinatorConfig } from '../src/config.ts';
+import { coordinatorConfig } from '../src/config/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
 import { HeldDisk } from './held-disk.ts';
 

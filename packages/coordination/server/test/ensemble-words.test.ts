@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { eventually, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import type { ZabStatus } from '@reeve/zab';
-import { coordinatorConfig } from '../src/config.ts';
+import { coordinatorConfig } from '../src/config/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
-import type { CoordinatorFacts } from '../src/coordinator-facts.ts';
-import { ensembleMetrics, integrityMetrics } from '../src/ensemble-metrics.ts';
-import { monitorLines } from '../src/monitor-value.ts';
-import { membershipOf, wholeConfig } from './test-peer.ts';
+import type { CoordinatorFacts } from '../src/monitoring/coordinator-facts.ts';
+import { ensembleMetrics, integrityMetrics } from '../src/monitoring/ensemble-metrics.ts';
+import { monitorLines } from '../src/monitoring/monitor-value.ts';
+import { membershipOf, wholeConfig } from './peers/test-peer.ts';
 
 const running: Coordinator[] = [];
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { startProcess, type TestProcess } from '@reeve/testkit';
-import type { GivenConfig } from '../src/config.ts';
+import type { GivenConfig } from '../src/config/config.ts';
 
 const serve = fileURLToPath(new URL('fixtures/serve.mjs', import.meta.url));
 

@@ -1,7 +1,7 @@
 import * as net from 'node:net';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import type { Client, ReadPart, ReadResult } from '../../client/src/index.ts';
-import type { GivenConfig } from '../src/config.ts';
+import type { GivenConfig } from '../src/config/config.ts';
 import { HeldDisk } from './held-disk.ts';
 
 // The real client and the real coordinator talk over sockets that accept partial writes and read the caller's buffer late.

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Logger } from '@reeve/base';
-import { Distribution } from '../src/distribution.ts';
-import { StorageStatistics } from '../src/storage-statistics.ts';
+import { Distribution } from '../src/monitoring/distribution.ts';
+import { StorageStatistics } from '../src/monitoring/storage-statistics.ts';
 
 describe('Distribution', () => {
   test('tracks count, sum and range of all values, and quantiles of the recent ones', () => {

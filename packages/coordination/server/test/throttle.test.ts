@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { eventually, fourLetterWord, RawClient, temporaryDirectory } from '@reeve/testkit';
-import { coordinatorConfig, type GivenConfig } from '../src/config.ts';
+import { coordinatorConfig, type GivenConfig } from '../src/config/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
 import { HeldDisk } from './held-disk.ts';
 

@@ -13,7 +13,7 @@ import {
   RawClient,
   temporaryDirectory,
 } from '@reeve/testkit';
-import { coordinatorConfig, type GivenConfig } from '../src/config.ts';
+import { coordinatorConfig, type GivenConfig } from '../src/config/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
 import type { TlsConfig } from '../src/security/security-config.ts';
 

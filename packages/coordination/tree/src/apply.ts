@@ -1,6 +1,6 @@
 import { unreachable } from '@reeve/base';
 import { NO_SESSION, parentPath, type SessionId, type WatchEventType } from '@reeve/wire';
-import type { AccessList } from './access-list.ts';
+import type { AccessList } from './access/access-list.ts';
 import type { Tree } from './tree.ts';
 import type { Txn, TxnOrigin, TxnPart } from './txn.ts';
 

@@ -1,5 +1,5 @@
 import type { SessionId } from '@reeve/wire';
-import type { AccessList } from './access-list.ts';
+import type { AccessList } from './access/access-list.ts';
 import { mix, mixBytes, mixLong, mixText } from './store/hashing.ts';
 import { ROOT, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
 import { Znode } from './znode.ts';

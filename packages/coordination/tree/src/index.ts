@@ -1,6 +1,6 @@
 /** The znode tree: prepare, apply, read, watch, snapshot. */
-export { type AccessRules, aclBypass, permits, userName } from './access.ts';
-export { type AccessList, openList } from './access-list.ts';
+export { type AccessRules, aclBypass, permits, userName } from './access/access.ts';
+export { type AccessList, openList } from './access/access-list.ts';
 export { type ApplyObserver, apply, type ChangeType, type NumberedOrigin, replayObserver } from './apply.ts';
 export { Pending } from './pending.ts';
 export {
@@ -13,8 +13,8 @@ export {
 } from './prepare.ts';
 export { Pressure, type Resources } from './pressure/pressure.ts';
 export type { ClassifyWrite, GrowingWrite, MeasureSubtree } from './pressure/write-class.ts';
-export { QuotaGuard } from './quota-guard.ts';
-export type { QuotaExcess } from './quota-limits.ts';
+export { QuotaGuard } from './quotas/quota-guard.ts';
+export type { QuotaExcess } from './quotas/quota-limits.ts';
 export {
   type ReadContext,
   type ReadOp,

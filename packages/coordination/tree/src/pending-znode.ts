@@ -1,5 +1,5 @@
 import type { SessionId } from '@reeve/wire';
-import type { AccessList } from './access-list.ts';
+import type { AccessList } from './access/access-list.ts';
 import type { Lifetime, ZnodeId } from './store/znode-store.ts';
 import type { ZnodeView } from './znode.ts';
 

@@ -1,5 +1,5 @@
 import { NO_SESSION, parentPath, type SessionId } from '@reeve/wire';
-import { openList } from './access-list.ts';
+import { openList } from './access/access-list.ts';
 import { PendingByPath } from './pending-by-path.ts';
 import { type InitialAttributes, PendingZnode } from './pending-znode.ts';
 import { RecordTable } from './record-table.ts';

@@ -13,11 +13,11 @@ import {
   validateLastSegment,
   validatePath,
 } from '@reeve/wire';
-import { type AccessRules, isUnrestricted, permits, resolveAcl } from './access.ts';
+import { type AccessRules, isUnrestricted, permits, resolveAcl } from './access/access.ts';
 import type { Pending } from './pending.ts';
 import type { PendingZnode } from './pending-znode.ts';
 import type { Pressure } from './pressure/pressure.ts';
-import type { QuotaGuard } from './quota-guard.ts';
+import type { QuotaGuard } from './quotas/quota-guard.ts';
 import type { Lifetime } from './store/znode-store.ts';
 import { reservedPaths, type Tree } from './tree.ts';
 import { SESSION_OVER, type Txn, type TxnPart } from './txn.ts';

@@ -10,7 +10,7 @@ import {
   type RequestOf,
   type Writer,
 } from '@reeve/wire';
-import { aclBypass, maskedAcl, permits, userName } from './access.ts';
+import { aclBypass, maskedAcl, permits, userName } from './access/access.ts';
 import { KnownChildren } from './known-children.ts';
 import type { Requester } from './prepare.ts';
 import type { Tree } from './tree.ts';

@@ -1,5 +1,5 @@
 import { Span } from '@reeve/wire';
-import { readOnlyList } from './access-list.ts';
+import { readOnlyList } from './access/access-list.ts';
 import type { Pending } from './pending.ts';
 import type { Tree } from './tree.ts';
 import type { Txn, TxnPart } from './txn.ts';

@@ -1,5 +1,5 @@
 import { Reader, type ValueOf } from '@reeve/wire';
-import { type AccessList, accessList } from './access-list.ts';
+import { type AccessList, accessList } from './access/access-list.ts';
 import { endRecord, FORMAT, RECORDS, SnapshotError, sessionRecord, znodeRecord } from './snapshot-format.ts';
 import { ROOT, type ZnodeId } from './store/znode-store.ts';
 import type { Tree } from './tree.ts';

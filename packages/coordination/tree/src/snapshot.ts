@@ -1,5 +1,5 @@
 import { type SessionId, Writer } from '@reeve/wire';
-import { type AccessList, accessList } from './access-list.ts';
+import { type AccessList, accessList } from './access/access-list.ts';
 import { endRecord, FORMAT, RECORDS, SnapshotOvertakenError, sessionRecord, znodeRecord } from './snapshot-format.ts';
 import type { Tree } from './tree.ts';
 import type { Znode } from './znode.ts';

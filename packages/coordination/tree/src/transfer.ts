@@ -1,6 +1,6 @@
 import { type Identity, PERMISSIONS, Reader, Writer } from '@reeve/wire';
-import { permits } from './access.ts';
-import type { AccessList } from './access-list.ts';
+import { permits } from './access/access.ts';
+import type { AccessList } from './access/access-list.ts';
 import { apply, type NumberedOrigin, replayObserver } from './apply.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { SnapshotError } from './snapshot-format.ts';

@@ -1,7 +1,7 @@
 import { NO_SESSION, type Octets, type SessionId, Span } from '@reeve/wire';
-import { type AccessList, openList, readOnlyList } from './access-list.ts';
+import { type AccessList, openList, readOnlyList } from './access/access-list.ts';
 import { TreeDigest } from './digest.ts';
-import { Quotas } from './quotas.ts';
+import { Quotas } from './quotas/quotas.ts';
 import { addChild, buildPath, findChild, findParent, lastSlash, SLASH } from './store/paths.ts';
 import { RecentParents } from './store/recent-parents.ts';
 import { RecentPaths } from './store/recent-paths.ts';

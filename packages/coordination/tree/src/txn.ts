@@ -19,7 +19,7 @@ import {
   vector,
   type Writer,
 } from '@reeve/wire';
-import { accessList } from './access-list.ts';
+import { accessList } from './access/access-list.ts';
 import { LIFETIMES, type Lifetime } from './store/znode-store.ts';
 
 /** An enum, encoded as the index of its value. */

@@ -1,6 +1,6 @@
 import { computeFingerprint } from '@reeve/base/fingerprint';
 import { NO_SESSION, type Octets, type SessionId, type Span, sessionId, type Writer } from '@reeve/wire';
-import type { AccessList } from './access-list.ts';
+import type { AccessList } from './access/access-list.ts';
 import type { KnownChildren } from './known-children.ts';
 import type { RecordId } from './store/records.ts';
 import { BASE, EXTENSION, type Lifetime, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';

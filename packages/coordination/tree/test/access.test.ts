@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { type Acl, type Identity, OPEN_ACL, PERMISSIONS } from '@reeve/wire';
-import { maskedAcl, permits, resolveAcl, userName } from '../src/access.ts';
-import { type AccessList, sharedList } from '../src/access-list.ts';
+import { maskedAcl, permits, resolveAcl, userName } from '../src/access/access.ts';
+import { type AccessList, sharedList } from '../src/access/access-list.ts';
 import { only } from './requests.ts';
 
 const RULES = { x509: 'accepted', sasl: 'accepted' } as const;

@@ -2,7 +2,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import type { Tree, Znode } from '@reeve/tree';
 import { type SessionId, Span } from '@reeve/wire';
 import * as fc from 'fast-check';
-import { readOnlyList } from '../src/access-list.ts';
+import { readOnlyList } from '../src/access/access-list.ts';
 import { ZnodeStore } from '../src/store/znode-store.ts';
 import { anyWrite, type Step, step } from './arbitrary.ts';
 import { copyOf, create, remove, Workbench } from './requests.ts';

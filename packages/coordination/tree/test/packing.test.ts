@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { Span, Writer } from '@reeve/wire';
 import * as fc from 'fast-check';
-import { type AccessList, openList, readOnlyList } from '../src/access-list.ts';
+import { type AccessList, openList, readOnlyList } from '../src/access/access-list.ts';
 import { type ByteRange, Dictionary } from '../src/store/dictionary.ts';
 import { mixBytes } from '../src/store/hashing.ts';
 import { blockBytes } from '../src/store/octet-heap.ts';

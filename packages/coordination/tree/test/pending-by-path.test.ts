@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { NO_SESSION } from '@reeve/wire';
 import * as fc from 'fast-check';
-import { openList } from '../src/access-list.ts';
+import { openList } from '../src/access/access-list.ts';
 import { PendingByPath } from '../src/pending-by-path.ts';
 import { PendingZnode } from '../src/pending-znode.ts';
 

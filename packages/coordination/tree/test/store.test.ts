@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { Span } from '@reeve/wire';
 import * as fc from 'fast-check';
-import { openList, readOnlyList } from '../src/access-list.ts';
+import { openList, readOnlyList } from '../src/access/access-list.ts';
 import { OctetHeap } from '../src/store/octet-heap.ts';
 import { addChild, buildPath, findChild, findParent } from '../src/store/paths.ts';
 import { ROOT, type ZnodeId, ZnodeStore } from '../src/store/znode-store.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type Acl, type Identity, NO_SESSION, Span } from '@reeve/wire';
-import { openList, sharedList } from '../src/access-list.ts';
+import { openList, sharedList } from '../src/access/access-list.ts';
 import { apply, replayObserver } from '../src/apply.ts';
 import { Pending } from '../src/pending.ts';
 import { buildRestoreMarker, prepareRestoreFinish, RESTORE_MARKER_TIME_MS } from '../src/restore-marker.ts';

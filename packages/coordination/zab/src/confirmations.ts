@@ -1,7 +1,7 @@
-import type { LearnerLink } from './learner-link.ts';
-import type { Learners } from './learners.ts';
 import type { Member } from './member.ts';
 import type { Quorum } from './quorum.ts';
+import type { LearnerLink } from './roles/learner-link.ts';
+import type { Learners } from './roles/learners.ts';
 
 /**
  * Confirms leadership with rounds of pings. A token waits until a quorum answers a round that started after the token

@@ -11,7 +11,7 @@ import type { Obstacle } from './obstacle.ts';
 import type { ZabOptions } from './options.ts';
 import type { Epochs, ZabNote, ZabOutbox } from './outbox.ts';
 import { Quorum } from './quorum.ts';
-import type { EarlyLink, Election, Transition } from './role.ts';
+import type { EarlyLink, Election, Transition } from './roles/role.ts';
 import { Tally } from './tally.ts';
 import { compareVotes } from './vote.ts';
 import { epochOf } from './zxid.ts';

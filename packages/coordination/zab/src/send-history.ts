@@ -1,7 +1,7 @@
 import { formatZxid } from '@reeve/base';
-import type { LearnerLink } from './learner-link.ts';
 import { type EpochStart, writeStarts } from './lineage.ts';
 import type { Member } from './member.ts';
+import type { LearnerLink } from './roles/learner-link.ts';
 import { type LearnerLog, planSync } from './sync-plan.ts';
 
 /** Synchronizes a learner with the leader's history, sending as little as possible. */

@@ -1,4 +1,4 @@
-import type { Transition } from './role.ts';
+import type { Transition } from './roles/role.ts';
 import type { Timing, ZabTally } from './status.ts';
 
 /** Accumulates durations. */

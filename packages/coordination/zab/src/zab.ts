@@ -1,11 +1,7 @@
 import { invariant, unreachable } from '@reeve/base';
 import { Reader, WireError, type Writer } from '@reeve/wire';
-import { ElectionRole } from './election-role.ts';
 import type { ZabEvent } from './event.ts';
-import { FailedRole } from './failed-role.ts';
 import type { Entry, Origin, ZabHost } from './host.ts';
-import { LeaderRole } from './leader-role.ts';
-import { LearnerRole } from './learner-role.ts';
 import type { Lineage } from './lineage.ts';
 import { Member } from './member.ts';
 import type { MemberId, Membership } from './membership.ts';
@@ -13,7 +9,11 @@ import { beginMessage, type Message, readMessage } from './message.ts';
 import type { Obstacle } from './obstacle.ts';
 import type { ZabOptions } from './options.ts';
 import type { ZabOutbox } from './outbox.ts';
-import type { Transition } from './role.ts';
+import { ElectionRole } from './roles/election-role.ts';
+import { FailedRole } from './roles/failed-role.ts';
+import { LeaderRole } from './roles/leader-role.ts';
+import { LearnerRole } from './roles/learner-role.ts';
+import type { Transition } from './roles/role.ts';
 import type { ZabStatus } from './status.ts';
 
 const NEVER_MS = Number.POSITIVE_INFINITY;

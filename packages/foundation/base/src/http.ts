@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { withTimeout } from './async.ts';
+import { withTimeout } from './async/async.ts';
 
 /** Starts a server, and returns its port. The host `*` means all interfaces, and the port 0 any free one. */
 export async function listenOn(

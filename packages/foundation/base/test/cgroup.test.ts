@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { findCgroupLimitBytes } from '../src/cgroup.ts';
+import { findCgroupLimitBytes } from '../src/system/cgroup.ts';
 
 const NONE = Number.POSITIVE_INFINITY;
 const UNLIMITED = '9223372036854771712';

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
-import { isDsyncDurable, memoryLimitBytes, readDiskSpace, requirePosix, signalGroup } from '../src/platform.ts';
+import { isDsyncDurable, memoryLimitBytes, readDiskSpace, requirePosix, signalGroup } from '../src/system/platform.ts';
 
 const GIB = 2 ** 30;
 const unsupported = expect.objectContaining({

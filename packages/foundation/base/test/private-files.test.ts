@@ -2,7 +2,7 @@ import { chmodSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, syml
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { makePrivateDirectory } from '../src/private-files.ts';
+import { makePrivateDirectory } from '../src/system/private-files.ts';
 
 const isOwn = (name: string) => name.startsWith('own');
 let root: string;

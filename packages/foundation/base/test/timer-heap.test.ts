@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { TimerHeap } from '../src/timer-heap.ts';
+import { TimerHeap } from '../src/async/timer-heap.ts';
 
 /** Multiplying by a prime gives a repeatable pseudo-random order. */
 const scatter = (n: number) => (n * 7919) % 5_000;

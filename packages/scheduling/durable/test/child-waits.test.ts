@@ -1,9 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
+import type { ChildSubmitter } from '@reeve/attempts/handler/child-submitter';
 import { deferred } from '@reeve/base';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { ChildWaits } from '../src/children/child-waits.ts';
-import type { DurablePass } from '../src/engine/replay.ts';
-import type { ChildSubmitter } from '@reeve/attempts/handler/child-submitter';
+import type { DurablePass } from '../src/engine/durable-pass.ts';
 
 const nextTurn = () => new Promise(setImmediate);
 

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
+import type { Journal } from '@reeve/attempts/journal/journal';
 import type { JournalEntry } from '@reeve/tasks';
 import { DurableWaits } from '../src/calls/durable-waits.ts';
-import type { Journal } from '@reeve/attempts/journal/journal';
-import { JournalEntries } from '../src/journal/journal-entries.ts';
 import { OutcomeOrder } from '../src/engine/outcome-order.ts';
 import { Suspender } from '../src/engine/suspender.ts';
+import { JournalEntries } from '../src/journal/journal-entries.ts';
 
 const { signal } = new AbortController();
 const never = () => new Promise<never>(() => {});

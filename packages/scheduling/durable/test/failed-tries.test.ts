@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
+import { copyErrorFields, ERROR_FIELDS_BYTES_MAX } from '@reeve/attempts/attempt/error-fields';
 import { measureJson } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
-import { copyErrorFields, ERROR_FIELDS_BYTES_MAX } from '@reeve/attempts/attempt/error-fields';
 import { addFailedTry, toFailedTry } from '../src/steps/failed-tries.ts';
 
 const errorWith = (fields: object, cause?: unknown) => Object.assign(new Error('refused', { cause }), fields);

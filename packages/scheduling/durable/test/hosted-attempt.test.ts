@@ -1,12 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
+import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import type { Logger } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { JournalEntry } from '@reeve/tasks';
 import { RUN_END_ENTRY, UNDOING_ENTRY } from '@reeve/tasks/journal';
-import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import type { Call, CallAnswer, ExchangeReport, FunctionEnd, TryRequest } from '../src/hosts/exchange.ts';
 import { HostedAttempt } from '../src/hosts/hosted-attempt.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { type JournalEntry, REPLAY_BYTES_MAX } from '@reeve/tasks';
 import type { Journal } from '@reeve/attempts/journal/journal';
+import { type JournalEntry, REPLAY_BYTES_MAX } from '@reeve/tasks';
 import { JournalEntries } from '../src/journal/journal-entries.ts';
 import { JournalTable } from '../src/journal/journal-table.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { failed } from '@reeve/attempts/attempt/attempt-result';
+import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { type JournalHead, toCheckedJournal } from '../src/release-check/checked-journal.ts';
 import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';
 import { type RecordedCall, toRecordedCalls } from '../src/release-check/recorded-calls.ts';

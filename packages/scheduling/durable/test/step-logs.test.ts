@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { measureJson } from '@reeve/base';
 import { OutputTail } from '@reeve/attempts/attempt/output-tail';
+import { measureJson } from '@reeve/base';
 import { StepLogBudget, TRY_LOG_BYTES_MAX, toTryLog } from '../src/steps/step-logs.ts';
 
 function toOutput(text: string): OutputTail {

@@ -1,12 +1,12 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import { Suspender } from '@reeve/durable/engine/suspender';
+import { buildSpec } from '@reeve/sdk/requests';
 import { childId } from '@reeve/sdk-core/children/child-tasks';
 import type { BroadcastHosts, ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
-import { buildSpec } from '@reeve/sdk/requests';
 import { parseFanOutKind, type TaskId, type TaskStatus, toCascadeReason, type WakeConditions } from '@reeve/tasks';
 import { parseFanOutRun } from '@reeve/workflows';
-import { Suspender } from '@reeve/durable/engine/suspender';
 import { FanOutAttempt } from '../src/workflows/fan-out-attempt.ts';
 import { FakeRecord } from './fake-record.ts';
 

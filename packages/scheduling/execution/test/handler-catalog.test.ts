@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { workflowHandler } from '@reeve/tasks';
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import { workflowHandler } from '@reeve/tasks';
 import { HandlerCatalog } from '../src/pool/handler-catalog.ts';
 
 const OPTIONS = { '*': { concurrency: 1 } };

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import type { Resumed } from '@reeve/tasks';
 import type { OutputPiece } from '@reeve/attempts/attempt/messages';
+import type { Resumed } from '@reeve/tasks';
 import { OutputRecorder } from '../src/session/output-recorder.ts';
 
 type Write = Pick<OutputPiece, 'text' | 'replay'>;

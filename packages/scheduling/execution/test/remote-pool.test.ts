@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { deferred } from '@reeve/base';
 import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import { deferred } from '@reeve/base';
 import { type DeliveredTask, RemotePool, type TakenTask } from '../src/remote/remote-pool.ts';
 
 const NOTHING: ReadonlyMap<string, number> = new Map();

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
+import { DurableClient } from '@reeve/attempts/journal/durable-client';
+import { Suspender } from '@reeve/durable/engine/suspender';
 import type { StepTask } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildAnswer, ChildRequest, ReeveError } from '@reeve/sdk-core/in-handler';
 import type { ChildLink, TaskId, TaskStatus } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import type { Workflow } from '@reeve/workflows';
-import { Suspender } from '@reeve/durable/engine/suspender';
-import { DurableClient } from '@reeve/attempts/journal/durable-client';
 import type { Owner } from '../src/workflows/step-tasks.ts';
 import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
 import { FakeRecord } from './fake-record.ts';

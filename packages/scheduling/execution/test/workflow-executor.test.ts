@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
+import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { silent } from '@reeve/base';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
-import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { createInProcessPool } from '../src/in-process/in-process-pool.ts';
 import { FakeRecord } from './fake-record.ts';
 

@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
+import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import { deferred } from '@reeve/base';
 import { childId } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry, ReceivedSignal, TaskId } from '@reeve/tasks';
 import { summarizeSteps, type Workflow } from '@reeve/workflows';
-import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import type { ExecutorHost } from '../src/pool/executor.ts';
 import { WorkflowExecutor } from '../src/workflows/workflow-executor.ts';
 import { FakeRecord } from './fake-record.ts';

@@ -1,15 +1,15 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { EventStore } from '@reeve/task-store';
-import type { EventSubscription, Layout } from '@reeve/tasks';
 import { audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
-import { takeOptions } from '@reeve/sdk-core/options/known-options';
-import { MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
-import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import { toQueue } from '@reeve/sdk-core/events/emitter';
 import { type EventDefinition, requireEventName } from '@reeve/sdk-core/events/event';
+import { takeOptions } from '@reeve/sdk-core/options/known-options';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import { MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
+import { EventStore } from '@reeve/task-store';
+import type { EventSubscription, Layout } from '@reeve/tasks';
 
 /** Lists and removes the stored subscriptions of handlers to events. Workers add them. */
 export class Subscriptions {

@@ -1,10 +1,10 @@
 import { chunk, eachLimited, ignoreCodes, messageOf } from '@reeve/base';
-import type { ArchivedRun } from '@reeve/task-index';
-import { listFolders, readBlobReferences } from '@reeve/task-store';
-import { type BlobReference, buckets, findPayloadBlob, isTaskId, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import { getSession, type ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { LargeValues } from '@reeve/sdk-core/values/large-values';
+import type { ArchivedRun } from '@reeve/task-index';
+import { listFolders, readBlobReferences } from '@reeve/task-store';
+import { type BlobReference, buckets, findPayloadBlob, isTaskId, type TaskId } from '@reeve/tasks';
 
 const TASKS_PER_PAGE = 200;
 const BUCKETS_PER_LISTING = 16;

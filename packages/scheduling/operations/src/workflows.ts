@@ -1,6 +1,4 @@
 import { copyArgument } from '@reeve/base';
-import { type Layout, parseFanOutKind, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
-import type { ChildTask, Workflow } from '@reeve/workflows';
 import { childTime } from '@reeve/sdk-core/children/child-id';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
@@ -9,7 +7,6 @@ import type { Schema } from '@reeve/sdk-core/handlers/schema';
 import { listNewParts, NEVER_STORED } from '@reeve/sdk-core/handlers/schema-output';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
 import type { RetryOption } from '@reeve/sdk-core/options/submit-options';
-import type { ListOptions, TaskPage } from './query/task-list.ts';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import { RETRY_OPTIONS } from '@reeve/sdk-core/results/handle-options';
 import type { SubmittedTask } from '@reeve/sdk-core/results/submitted-task';
@@ -21,8 +18,16 @@ import type { SubmitHandlerOptions } from '@reeve/sdk-core/submit/task-request';
 import { getCodec } from '@reeve/sdk-core/values/connection-codec';
 import { decodeDefinition } from '@reeve/sdk-core/values/stored-forms';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from '@reeve/sdk-core/workflows/workflow-definition';
-import { buildWorkflowReport, readDefinition, toChildTask, type WorkflowReport } from '@reeve/sdk-core/workflows/workflow-report';
+import {
+  buildWorkflowReport,
+  readDefinition,
+  toChildTask,
+  type WorkflowReport,
+} from '@reeve/sdk-core/workflows/workflow-report';
 import { checkedCorrection, checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
+import { type Layout, parseFanOutKind, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
+import type { ChildTask, Workflow } from '@reeve/workflows';
+import type { ListOptions, TaskPage } from './query/task-list.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
 export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, RetryOption>;

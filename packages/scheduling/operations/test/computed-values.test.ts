@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import * as z from 'zod';
 import type { SubmitOptions } from '@reeve/sdk-core/options/submit-options';
 import { buildOptionSchemas } from '@reeve/sdk-core/options/task-options';
-import { buildSchedule } from '../src/schedules/schedule-request.ts';
 import { buildSpec } from '@reeve/sdk-core/submit/task-request';
+import * as z from 'zod';
+import { buildSchedule } from '../src/schedules/schedule-request.ts';
 
 const NOW = 1_800_000_000_000;
 const specOf = (options: SubmitOptions) => buildSpec({ handler: 'a', ...options }, NOW);

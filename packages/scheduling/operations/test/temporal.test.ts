@@ -4,10 +4,10 @@ import { toFields } from '@reeve/sdk-core/http/submit-tasks';
 import type { SubmitOptions } from '@reeve/sdk-core/options/submit-options';
 import type { TemporalOptions } from '@reeve/sdk-core/options/temporal-types';
 import { toIndexFilter } from '@reeve/sdk-core/results/task-filter';
-import { buildSchedule } from '../src/schedules/schedule-request.ts';
 import { submitThrough } from '@reeve/sdk-core/submit/middleware';
 import { buildSpec, type TaskRequest } from '@reeve/sdk-core/submit/task-request';
 import { parseTokenOptions } from '@reeve/sdk-core/tokens/token-options';
+import { buildSchedule } from '../src/schedules/schedule-request.ts';
 
 const NOW = 1_800_000_000_000;
 const AT = NOW + 60_123;

@@ -13,8 +13,8 @@ export {
 export type { HttpTaskHandle } from './http/http-task.ts';
 export { type BrowserTask, openTask, type RouteOptions, type TokenAccess } from './http/open-task.ts';
 export type { HandlerDefaults, HostResults, SubmitOptions } from './options/submit-options.ts';
-export type { FindQuery } from './results/find-task.ts';
 export { ReeveError, type ReeveErrorCode, type ReeveFacts } from './reeve-error.ts';
+export type { FindQuery } from './results/find-task.ts';
 export type { CancelOptions, SignalOptions, SignalReceipt, TaskReport } from './results/task-handle.ts';
 export type {
   FinishedEvent,

@@ -1,6 +1,5 @@
 /** Internal API for the relay of an outbox, which submits on a session of its own. */
 export { ReconnectingClient } from './connection/reconnecting-client.ts';
-export { parseSignal, parseWait } from './signals/signals.ts';
 export { EMIT_OPTIONS, type EmitRequest } from './events/emit-request.ts';
 export { buildCommonSpec, Emitter, toReceiptPath } from './events/emitter.ts';
 export { requireKnownOptions } from './options/known-options.ts';
@@ -9,6 +8,7 @@ export { resolveOptions, suggestOption, WORK_FIELDS } from './options/resolve-op
 export { escapeToAscii } from './outbox/rows.ts';
 export { FinalStatuses } from './results/final-statuses.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
+export { parseSignal, parseWait } from './signals/signals.ts';
 export { quoteValue, shortText } from './submit/argument-checks.ts';
 export { invalid } from './submit/invalid-task.ts';
 export { type PreparedTask, prepareTask, Submitter } from './submit/submitter.ts';

@@ -1,13 +1,13 @@
-import { type BlobReference, findEntryBlob } from '@reeve/tasks';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import { getSession } from '@reeve/sdk-core/connection/session-access';
 import { decryptStored } from '@reeve/sdk-core/encryption/tasks';
-import type { Reeve } from './reeve.ts';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { TaskReport } from '@reeve/sdk-core/results/task-handle';
 import { unwrapResult } from '@reeve/sdk-core/results/task-result';
 import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import { readPayload } from '@reeve/sdk-core/values/read-payload';
+import { type BlobReference, findEntryBlob } from '@reeve/tasks';
+import type { Reeve } from './reeve.ts';
 
 type ValueRequest = CallOptions & { readonly part: 'payload' | 'result' | { readonly step: string } };
 

@@ -1,12 +1,23 @@
 import { openAt } from '@reeve/access';
 import { copyArgument, type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
-import { NamespaceStore, toWriteLimit } from '@reeve/task-store';
-import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import { Tasks } from '@reeve/operations/changes/tasks';
+import { listLive, listWithArchived } from '@reeve/operations/history/list-archived';
+import { Breakers } from '@reeve/operations/limits/breakers';
 import { Keys } from '@reeve/operations/limits/key-limits';
 import { Queues } from '@reeve/operations/limits/queues';
-import { Tasks } from '@reeve/operations/changes/tasks';
+import { Rates } from '@reeve/operations/limits/rates';
 import { TenantWeights } from '@reeve/operations/limits/weights';
+import { Namespaces } from '@reeve/operations/namespaces/namespaces';
+import { buildOverview } from '@reeve/operations/query/build-overview';
+import type { Overview } from '@reeve/operations/query/overview';
+import { surveyCluster } from '@reeve/operations/query/overview-reader';
+import { listReleases, type ReleaseSummary } from '@reeve/operations/query/releases';
+import { decryptPage, type ListOptions, type TaskPage } from '@reeve/operations/query/task-list';
+import { Schedules } from '@reeve/operations/schedules/schedules';
+import { Subscriptions } from '@reeve/operations/subscriptions';
+import { Webhooks } from '@reeve/operations/webhooks/webhooks';
+import { Workflows } from '@reeve/operations/workflows';
 import { closeAudit, enableAudit } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import { resolveSecurity } from '@reeve/sdk-core/connection/connection-security';
@@ -18,48 +29,53 @@ import type { EncryptionOptions } from '@reeve/sdk-core/encryption/keyring';
 import { openKeyring } from '@reeve/sdk-core/encryption/node-cipher';
 import { ConnectionEmitter } from '@reeve/sdk-core/events/connection-emitter';
 import type { EmitOptions, Emitted, EventDefinition } from '@reeve/sdk-core/events/event';
-import { Subscriptions } from '@reeve/operations/subscriptions';
 import { currentTask } from '@reeve/sdk-core/handlers/current-task';
 import type { NamedHandler } from '@reeve/sdk-core/handlers/handler';
 import type { HandlerInput, HandlerReference, HandlerResult } from '@reeve/sdk-core/handlers/handler-reference';
 import type { OmittedPayload } from '@reeve/sdk-core/handlers/payload-types';
 import { HistoryClient } from '@reeve/sdk-core/history/history-client';
-import { listLive, listWithArchived } from '@reeve/operations/history/list-archived';
-import { Namespaces } from '@reeve/operations/namespaces/namespaces';
 import { isNextServer } from '@reeve/sdk-core/nextjs/next-server';
 import { mergeDefaults } from '@reeve/sdk-core/options/handler-defaults';
 import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
 import type { HostResults } from '@reeve/sdk-core/options/submit-options';
-import { buildOverview } from '@reeve/operations/query/build-overview';
-import { type FindQuery, findTask } from '@reeve/sdk-core/results/find-task';
-import { type MasterSummary, MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
-import type { Overview } from '@reeve/operations/query/overview';
-import { surveyCluster } from '@reeve/operations/query/overview-reader';
-import { listReleases, type ReleaseSummary } from '@reeve/operations/query/releases';
-import { FILTER_FIELDS, toIndexFilter } from '@reeve/sdk-core/results/task-filter';
-import { decryptPage, type ListOptions, type TaskPage } from '@reeve/operations/query/task-list';
-import { Breakers } from '@reeve/operations/limits/breakers';
-import { Rates } from '@reeve/operations/limits/rates';
 import { FinalStatuses } from '@reeve/sdk-core/results/final-statuses';
+import { type FindQuery, findTask } from '@reeve/sdk-core/results/find-task';
 import { type HandleContext, SubmittedTask } from '@reeve/sdk-core/results/submitted-task';
+import { FILTER_FIELDS, toIndexFilter } from '@reeve/sdk-core/results/task-filter';
 import type { RetryOptions, RetryPromise, ShareableTaskHandle, TaskHandle } from '@reeve/sdk-core/results/task-handle';
-import { Schedules } from '@reeve/operations/schedules/schedules';
-import { isSubmitSignal, requireMilliseconds, requireOptions, takeSignal } from '@reeve/sdk-core/submit/argument-checks';
+import {
+  isSubmitSignal,
+  requireMilliseconds,
+  requireOptions,
+  takeSignal,
+} from '@reeve/sdk-core/submit/argument-checks';
 import { checkedName, requireDurable, requireName } from '@reeve/sdk-core/submit/handler-name';
 import { mapRequests } from '@reeve/sdk-core/submit/invalid-task';
-import { requireMiddleware, type SubmitMiddleware, submitManyThrough, submitThrough } from '@reeve/sdk-core/submit/middleware';
+import {
+  requireMiddleware,
+  type SubmitMiddleware,
+  submitManyThrough,
+  submitThrough,
+} from '@reeve/sdk-core/submit/middleware';
 import type { SubmitArgument } from '@reeve/sdk-core/submit/submit-argument';
-import { checkTasks, type Intake, resolveBatchMax, type SubmitManyOptions, Submitter } from '@reeve/sdk-core/submit/submitter';
+import {
+  checkTasks,
+  type Intake,
+  resolveBatchMax,
+  type SubmitManyOptions,
+  Submitter,
+} from '@reeve/sdk-core/submit/submitter';
 import { takeRequest } from '@reeve/sdk-core/submit/take-request';
 import { taskIdOf } from '@reeve/sdk-core/submit/task-id';
 import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from '@reeve/sdk-core/submit/task-request';
 import type { Placed } from '@reeve/sdk-core/submit/unique-submitter';
 import { enableCodec, getCodec } from '@reeve/sdk-core/values/connection-codec';
 import { decodeReport, encodeSignalPayload } from '@reeve/sdk-core/values/stored-forms';
+import { type MasterSummary, MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import { ChangeFeed, type WatchOptions } from '@reeve/sdk-core/watch/change-feed';
 import type { PublishedChange, TaskChange } from '@reeve/sdk-core/watch/task-changes';
-import { Webhooks } from '@reeve/operations/webhooks/webhooks';
-import { Workflows } from '@reeve/operations/workflows';
+import { NamespaceStore, toWriteLimit } from '@reeve/task-store';
+import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 
 export { withoutAudit } from '@reeve/sdk-core/audit/audited';
 export { withStoredForms } from '@reeve/sdk-core/values/connection-codec';

@@ -1,9 +1,9 @@
 /** Request validation without the rest of the SDK, which keeps CLI start-up fast. */
 
+export { checkSchedules } from '@reeve/operations/schedules/schedule-apply';
 export { buildCommonSpec } from '@reeve/sdk-core/events/emitter';
 export { toDeclaredOptions } from '@reeve/sdk-core/options/declared-options';
 export { resolveOptions } from '@reeve/sdk-core/options/resolve-options';
-export { checkSchedules } from '@reeve/operations/schedules/schedule-apply';
 export { checkStoredTask } from '@reeve/sdk-core/submit/check-task';
 export { isSameTask } from '@reeve/sdk-core/submit/submitter';
 export { taskIdOf } from '@reeve/sdk-core/submit/task-id';

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import * as library from '@reeve/schedules';
 import { type BackfillOptions, planBackfill } from '@reeve/operations/schedules/backfill';
 import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
+import * as library from '@reeve/schedules';
 import { Stage } from './stage.ts';
 
 test("planBackfill() repeats a run whose task is gone only with rerun: 'all'", async () => {

@@ -1,8 +1,8 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { Client } from '@reeve/client';
-import { eventually, fourLetterWord } from '@reeve/testkit';
 import { getSession } from '@reeve/sdk-core/connection/session-access';
 import { WaitMonitor } from '@reeve/sdk-core/results/wait-monitor';
+import { eventually, fourLetterWord } from '@reeve/testkit';
 import { Stage } from './stage.ts';
 
 test('a client with many waits stops watching all statuses once most belong to other clients', async () => {

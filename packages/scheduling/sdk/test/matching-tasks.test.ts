@@ -1,10 +1,10 @@
 import { beforeAll, expect, jest, test } from '@jest/globals';
-import type { IndexFilter } from '@reeve/task-index';
-import { bucketOf, encodeRetry, encodeSpec, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
-import { getSession } from '@reeve/sdk-core/connection/session-access';
-import type { Reeve } from '../src/index.ts';
 import { findLateTasks } from '@reeve/operations/query/late-tasks';
 import { MatchingTasks } from '@reeve/operations/query/matching-tasks';
+import { getSession } from '@reeve/sdk-core/connection/session-access';
+import type { IndexFilter } from '@reeve/task-index';
+import { bucketOf, encodeRetry, encodeSpec, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import type { Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 let reeve: Reeve;

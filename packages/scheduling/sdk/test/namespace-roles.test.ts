@@ -3,10 +3,10 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
 import { messageOf } from '@reeve/base';
 import { type Client, connect as openClient } from '@reeve/client';
+import { getSession } from '@reeve/sdk-core/connection/session-access';
 import { addPlainFolders, initialise, NamespaceStore } from '@reeve/task-store';
 import { HistoryLayout, Layout } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
-import { getSession } from '@reeve/sdk-core/connection/session-access';
 import { Stage } from './stage.ts';
 
 jest.setTimeout(120_000);

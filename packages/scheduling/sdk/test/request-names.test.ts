@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
-import { decodeSpec, encodeSpec } from '@reeve/tasks';
-import { checkSchedules, checkTask, handler, type TaskRequest } from '../src/index.ts';
 import { checkHandler } from '@reeve/sdk-core/options/handler-defaults';
 import { outboxRow } from '@reeve/sdk-core/outbox';
 import { buildSpec } from '@reeve/sdk-core/submit/task-request';
 import { checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
+import { decodeSpec, encodeSpec } from '@reeve/tasks';
+import { checkSchedules, checkTask, handler, type TaskRequest } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
 test.each<object>([

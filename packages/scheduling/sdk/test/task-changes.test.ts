@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import type { WatchedEvent } from '@reeve/client';
+import { ChangeReader } from '@reeve/sdk-core/watch/task-changes';
 import { Layout } from '@reeve/tasks';
 import { newTaskId } from '../src/index.ts';
-import { ChangeReader } from '@reeve/sdk-core/watch/task-changes';
 
 const layout = new Layout();
 const taskId = newTaskId();

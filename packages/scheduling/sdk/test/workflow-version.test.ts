@@ -1,12 +1,12 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
+import { ChildTasks } from '@reeve/sdk-core/children/child-tasks';
+import { buildSpec } from '@reeve/sdk-core/submit/task-request';
+import { withStoredVersions } from '@reeve/sdk-core/workflows/workflow-version';
 import { encodeSpec } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { buildTask, type Step } from '@reeve/workflows';
-import { ChildTasks } from '@reeve/sdk-core/children/child-tasks';
 import { newTaskId, type Reeve, type TaskHandle, type Workflow } from '../src/index.ts';
-import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
-import { buildSpec } from '@reeve/sdk-core/submit/task-request';
-import { withStoredVersions } from '@reeve/sdk-core/workflows/workflow-version';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

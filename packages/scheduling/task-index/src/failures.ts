@@ -1,10 +1,10 @@
 import type { TaskId } from '@reeve/tasks';
 import type { Cause, ErrorCause } from './cause.ts';
-import type { IndexFilter } from './index-filter.ts';
-import type { IndexRows } from './index-rows.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import { RowSample, sharedTags } from './columns/shared-tags.ts';
 import { type Place, PlaceCounts } from './place-counts.ts';
-import { cellMask, inCells, selectRows } from './row-filter.ts';
-import { RowSample, sharedTags } from './shared-tags.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { cellMask, inCells, selectRows } from './search/row-filter.ts';
 import { STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
 /** The unsuccessful tasks of one handler or command with one cause. */

@@ -1,6 +1,6 @@
 import type { Resources } from '@reeve/tasks';
-import type { IndexRows } from './index-rows.ts';
-import { cellMask } from './row-filter.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import { cellMask } from './search/row-filter.ts';
 
 /** Sums the needs of the running tasks by worker id. Reads only the cells. */
 export function sumHeldResources(rows: IndexRows): ReadonlyMap<string, Resources> {

@@ -1,6 +1,6 @@
 import type { Declarations, JournalEntry, JournalRecord, Outcome, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 import type { AuditEnds, AuditListing, AuditQuery } from '@reeve/tasks/audit';
-import type { IndexFilter } from './index-filter.ts';
+import type { IndexFilter } from './search/index-filter.ts';
 import type { Aggregate } from './statistics/aggregate.ts';
 
 /** A step of an archived run, without its value. */

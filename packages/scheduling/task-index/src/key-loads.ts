@@ -1,4 +1,4 @@
-import { type IndexRows, OTHER_KEYS } from './index-rows.ts';
+import { type IndexRows, OTHER_KEYS } from './columns/index-rows.ts';
 import { STATE_NUMBERS } from './task-row.ts';
 
 /** The unfinished tasks with one concurrency key. */

@@ -1,6 +1,6 @@
-import type { IndexRows } from './index-rows.ts';
-import type { RowTest } from './row-selection.ts';
-import type { TaskColumns } from './task-columns.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import type { TaskColumns } from './columns/task-columns.ts';
+import type { RowTest } from './search/row-selection.ts';
 import { STATE_NUMBERS } from './task-row.ts';
 
 /**

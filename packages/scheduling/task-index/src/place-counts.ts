@@ -1,5 +1,5 @@
-import type { IndexRows } from './index-rows.ts';
-import { COMMON_SHARE, SUCCESS_SHARE } from './shared-tags.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import { COMMON_SHARE, SUCCESS_SHARE } from './columns/shared-tags.ts';
 
 /** The host, release or queue that a set of tasks has in common. */
 export interface Place {

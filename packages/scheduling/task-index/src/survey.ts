@@ -1,9 +1,9 @@
 import { HAND_BACK_MS_MAX, type TaskId } from '@reeve/tasks';
-import { readTimestamp, WORDS } from './id-words.ts';
-import type { IndexRows } from './index-rows.ts';
-import { cellMask } from './row-filter.ts';
-import { type RowSpan, splitIntoSpans } from './row-selection.ts';
-import { HANDED_BACK } from './task-columns.ts';
+import { readTimestamp, WORDS } from './columns/id-words.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import { HANDED_BACK } from './columns/task-columns.ts';
+import { cellMask } from './search/row-filter.ts';
+import { type RowSpan, splitIntoSpans } from './search/row-selection.ts';
 import { type IndexedState, STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
 /** Number of tasks in each state. */

@@ -1,9 +1,9 @@
 import { NOTICE_QUEUE, OUTCOMES, type TaskId } from '@reeve/tasks';
-import type { IndexFilter } from './index-filter.ts';
-import type { IndexRows } from './index-rows.ts';
-import { selectRows } from './row-filter.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import { TaskIdList } from './columns/task-id-list.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { selectRows } from './search/row-filter.ts';
 import { type GroupKey, groupTasks, type TaskGroup } from './task-groups.ts';
-import { TaskIdList } from './task-id-list.ts';
 import type { IndexedState, TaskKind } from './task-row.ts';
 
 /** The bulk operations. */

@@ -1,7 +1,7 @@
-import type { IndexFilter } from './index-filter.ts';
-import type { IndexRows } from './index-rows.ts';
+import type { IndexRows } from './columns/index-rows.ts';
 import { PHASES, type Phase, phaseAt } from './phases.ts';
-import { selectRows } from './row-filter.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { selectRows } from './search/row-filter.ts';
 import type { StateCounts } from './survey.ts';
 import { STATE_NUMBERS, STATES } from './task-row.ts';
 

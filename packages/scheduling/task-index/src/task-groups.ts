@@ -1,10 +1,10 @@
 import type { TaskId } from '@reeve/tasks';
 import type { Cause } from './cause.ts';
-import { DenseNumbers } from './dense-numbers.ts';
-import type { IndexFilter } from './index-filter.ts';
-import type { CellValues, IndexRows } from './index-rows.ts';
-import type { Interned } from './interned.ts';
-import { cellMask, selectRows } from './row-filter.ts';
+import { DenseNumbers } from './columns/dense-numbers.ts';
+import type { CellValues, IndexRows } from './columns/index-rows.ts';
+import type { Interned } from './columns/interned.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { cellMask, selectRows } from './search/row-filter.ts';
 import { type IndexedState, STATES, type TaskKind } from './task-row.ts';
 
 /** The attributes by which tasks can be grouped. */

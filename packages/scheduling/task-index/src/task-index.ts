@@ -11,18 +11,18 @@ import {
   toTaskProgress,
 } from '@reeve/tasks';
 import { type CauseSource, findErrorLine } from './cause.ts';
-import { IndexCapacity } from './index-capacity.ts';
-import type { IndexFilter } from './index-filter.ts';
-import { IndexRows } from './index-rows.ts';
+import { IndexCapacity } from './columns/index-capacity.ts';
+import { IndexRows } from './columns/index-rows.ts';
+import { HANDED_BACK } from './columns/task-columns.ts';
+import { UnreadRows, type UnreadTask } from './columns/unread-rows.ts';
 import { Rates } from './rates.ts';
-import { findEarliestIdTime, selectRows } from './row-filter.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { findEarliestIdTime, selectRows } from './search/row-filter.ts';
+import { decodeLink, encodeAnyLink, hasLink } from './search/tag-text.ts';
 import { getDueAt } from './statistics/aggregate.ts';
 import { TaskStatistics } from './statistics/task-statistics.ts';
-import { decodeLink, encodeAnyLink, hasLink } from './tag-text.ts';
-import { HANDED_BACK } from './task-columns.ts';
 import { extractKind } from './task-kind.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
-import { UnreadRows, type UnreadTask } from './unread-rows.ts';
 
 const ATTEMPTS_MAX = 65_535;
 const COMPARISONS = 255;

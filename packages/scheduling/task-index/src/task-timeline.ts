@@ -1,6 +1,6 @@
-import type { IndexFilter } from './index-filter.ts';
-import type { IndexRows } from './index-rows.ts';
-import { selectRows } from './row-filter.ts';
+import type { IndexRows } from './columns/index-rows.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { selectRows } from './search/row-filter.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES } from './task-row.ts';
 
 /** A task on a timeline. */

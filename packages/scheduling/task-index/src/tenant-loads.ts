@@ -1,6 +1,6 @@
-import type { IndexFilter } from './index-filter.ts';
-import { type IndexRows, OTHER_TENANTS } from './index-rows.ts';
-import { selectRows } from './row-filter.ts';
+import { type IndexRows, OTHER_TENANTS } from './columns/index-rows.ts';
+import type { IndexFilter } from './search/index-filter.ts';
+import { selectRows } from './search/row-filter.ts';
 import { STATE_NUMBERS } from './task-row.ts';
 
 /** The unfinished tasks of one tenant. */

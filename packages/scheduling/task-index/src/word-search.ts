@@ -1,6 +1,6 @@
 /* The `search` condition. The index and history test each word by the same rules. */
 import type { TaskId } from '@reeve/tasks';
-import { searchable } from './payload-text.ts';
+import { searchable } from './search/payload-text.ts';
 import type { TaskKind } from './task-row.ts';
 
 /** Each word is matched against every task. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { SPEC_DEFAULTS, type Work } from '@reeve/tasks';
-import { PAYLOAD_TEXT_MAX, payloadSearchText } from '../src/payload-text.ts';
+import { PAYLOAD_TEXT_MAX, payloadSearchText } from '../src/search/payload-text.ts';
 
 const handler = (payload: unknown): Work => ({ kind: 'handler', handler: 'resize', payload });
 const textOf = (work: Work) => payloadSearchText({ ...SPEC_DEFAULTS, work });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { RowTexts } from '../src/row-texts.ts';
-import { CHUNK_BYTES, TEXT_BYTES_MAX } from '../src/text-chunk.ts';
+import { RowTexts } from '../src/columns/row-texts.ts';
+import { CHUNK_BYTES, TEXT_BYTES_MAX } from '../src/columns/text-chunk.ts';
 
 const ROWS = 40;
 const PARTS = ['a', 'b', 'ab', 'ba', 'ä', '\u0000'];

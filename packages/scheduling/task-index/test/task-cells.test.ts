@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import * as fc from 'fast-check';
-import { DenseNumbers } from '../src/dense-numbers.ts';
+import { DenseNumbers } from '../src/columns/dense-numbers.ts';
+import { NO_CELL, TaskCells } from '../src/columns/task-cells.ts';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks, surveyRows, TaskIndex } from '../src/index.ts';
-import { NO_CELL, TaskCells } from '../src/task-cells.ts';
 import { STATE_NUMBERS } from '../src/task-row.ts';
 
 const NOW = 1_766_000_000_000;

@@ -1,7 +1,7 @@
 import { eachLimited } from '@reeve/base';
 import { type Coordination, MULTI_BYTES_TARGET, type RequestOptions, type TransactionPart } from '@reeve/client';
 import type { Refusal } from '@reeve/tasks';
-import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { readParts, SMALL_READS_PER_REQUEST } from './reads/read-records.ts';
 
 /** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;

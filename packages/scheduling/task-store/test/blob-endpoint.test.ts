@@ -3,7 +3,7 @@ import { Layout } from '@reeve/tasks';
 import { BlobEndpoint } from '../src/blobs/blob-endpoint.ts';
 import { BLOB_STATUS } from '../src/blobs/blob-protocol.ts';
 import { BlobTransport } from '../src/blobs/blob-transport.ts';
-import { HistoryStore } from '../src/history-store.ts';
+import { HistoryStore } from '../src/history/history-store.ts';
 
 const DOWNLOAD = { do: 'get', id: 'id', bytes: 1, sha256: '', preview: '' } as const;
 

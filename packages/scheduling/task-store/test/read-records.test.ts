@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Stat } from '@reeve/client';
 import { encodeSpec } from '@reeve/tasks';
 import { specOf } from '../../tasks/test/fixtures.ts';
-import { toSpecResult } from '../src/read-records.ts';
+import { toSpecResult } from '../src/reads/read-records.ts';
 
 const TAKEN = 1_700_000_000_000;
 const HOUR = 3_600_000;

@@ -1,6 +1,11 @@
 /** The task model: records, codec, znode layout and retry decisions. */
 
 export { readContent } from '@reeve/base/values';
+export * from './cluster/audit-layout.ts';
+export * from './cluster/backups.ts';
+export * from './cluster/history.ts';
+export * from './cluster/notice.ts';
+export * from './cluster/outboxes.ts';
 export * from './deduplication/debounce.ts';
 export * from './deduplication/unique-key.ts';
 export * from './deduplication/unique-parts.ts';
@@ -60,8 +65,6 @@ export * from './placement/resources.ts';
 export * from './placement/slot-grant.ts';
 export { offers, runsOnce, type TaskRequirements, toRequirements } from './placement/task-requirements.ts';
 export * from './placement/worker-demands.ts';
-export * from './records/audit-layout.ts';
-export * from './records/backups.ts';
 export * from './records/blobs.ts';
 export * from './records/canceller.ts';
 export * from './records/codec.ts';
@@ -69,10 +72,7 @@ export * from './records/counts.ts';
 export { DECLARED_FIELDS, type DeclaredOptions } from './records/declared-fields.ts';
 export { cutText, hideTextTokens, isEncrypted } from './records/encrypted.ts';
 export * from './records/events.ts';
-export * from './records/history.ts';
 export * from './records/layout.ts';
-export * from './records/notice.ts';
-export * from './records/outboxes.ts';
 export { completeFirstLine } from './records/record-lines.ts';
 export * from './records/record-result.ts';
 export * from './records/task.ts';

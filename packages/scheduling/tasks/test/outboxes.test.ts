@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { findCurrentReport, listOutboxProblems, mayHoldRowFrom, type OutboxState } from '../src/records/outboxes.ts';
+import { findCurrentReport, listOutboxProblems, mayHoldRowFrom, type OutboxState } from '../src/cluster/outboxes.ts';
 
 const NOW = 1_000_000;
 const report = { at: NOW, waiting: 0, held: 0, invalid: 0, lateAfterMs: 60_000 };

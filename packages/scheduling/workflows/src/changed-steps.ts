@@ -1,6 +1,6 @@
 import { type Call, hasResult, isFailure } from '@reeve/run-log';
-import { toWaitMs } from './step-settings.ts';
-import { readKeyStep } from './step-task.ts';
+import { toWaitMs } from './steps/step-settings.ts';
+import { readKeyStep } from './steps/step-task.ts';
 import { splitPayload } from './task-template.ts';
 import {
   type AnyStep,

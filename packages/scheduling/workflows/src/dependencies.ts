@@ -1,6 +1,6 @@
 import { listOperands } from './condition.ts';
 import { findReferences } from './reference.ts';
-import { isCommandStep } from './step-outcome.ts';
+import { isCommandStep } from './steps/step-outcome.ts';
 import { listDynamicFields, splitPayload } from './task-template.ts';
 import type { AnyStep, SignalStep, SleepStep, Step, StepName, Workflow } from './workflow.ts';
 

@@ -5,9 +5,9 @@ import type { ChildTask } from './child-task.ts';
 import { isItemCondition } from './condition.ts';
 import { sortTopologically } from './dependencies.ts';
 import { failuresAllowed } from './items.ts';
-import type { StepOutcome } from './step-outcome.ts';
-import { StepRules } from './step-rules.ts';
-import { chooseTagNames, readStepTags, taskKey } from './step-task.ts';
+import type { StepOutcome } from './steps/step-outcome.ts';
+import { StepRules } from './steps/step-rules.ts';
+import { chooseTagNames, readStepTags, taskKey } from './steps/step-task.ts';
 import { hasPassed, isWaitStep, toStepName } from './wait-step.ts';
 import type { AnyStep, StepName, Workflow } from './workflow.ts';
 

@@ -2,7 +2,7 @@ import { hash32 } from '@reeve/base';
 import { readContent } from '@reeve/base/values';
 import { isConditionMet, isItemCondition } from './condition.ts';
 import { isReference, resolve, type Scope } from './reference.ts';
-import { isFullTail } from './step-outcome.ts';
+import { isFullTail } from './steps/step-outcome.ts';
 import { ITEMS_MAX, type Step, StepError } from './workflow.ts';
 
 const DIGEST_SEEDS = [0x9e3779b9, 0x3c6ef372, 0xdaa66d2b];

@@ -2,9 +2,9 @@ import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStat
 import type { ChildTask } from './child-task.ts';
 import { inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
 import { failuresAllowed } from './items.ts';
-import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
-import { describeSkip, type Skip, StepRules } from './step-rules.ts';
-import { findStepStates, type StepState } from './step-states.ts';
+import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './steps/step-outcome.ts';
+import { describeSkip, type Skip, StepRules } from './steps/step-rules.ts';
+import { findStepStates, type StepState } from './steps/step-states.ts';
 import { describeTimeout, hasPassed, toStepName, toWaitRun } from './wait-step.ts';
 import { type AnyStep, isCleanupStep, type StepName, type Workflow } from './workflow.ts';
 

@@ -1,5 +1,5 @@
 import { readContent } from '@reeve/base/values';
-import { type StepOutcome, toStepStatus, truncatedOutput } from './step-outcome.ts';
+import { type StepOutcome, toStepStatus, truncatedOutput } from './steps/step-outcome.ts';
 import { isRecord, type Reference, StepError, type StepName } from './workflow.ts';
 
 /** The values that references resolve against. */

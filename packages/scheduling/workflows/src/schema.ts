@@ -2,7 +2,7 @@ import { nearest } from '@reeve/base';
 import { isSignalName, isTaskId, SIGNAL_NAME_RULE, SIGNALS_PENDING_MAX, type TaskId, type Work } from '@reeve/tasks';
 import * as z from 'zod';
 import { isReference } from './reference.ts';
-import { DURATION_RULE, toWaitMs } from './step-settings.ts';
+import { DURATION_RULE, toWaitMs } from './steps/step-settings.ts';
 import {
   type Condition,
   FORMAT_VERSION,

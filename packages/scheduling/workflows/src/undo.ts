@@ -5,8 +5,8 @@ import { isConditionMet } from './condition.ts';
 import { findDependencies, sortTopologically, withDefaultPayload } from './dependencies.ts';
 import type { Item } from './items.ts';
 import type { Scope } from './reference.ts';
-import { type StepOutcome, toDiagnostics, toStepResult } from './step-outcome.ts';
-import { resolveParallel } from './step-settings.ts';
+import { type StepOutcome, toDiagnostics, toStepResult } from './steps/step-outcome.ts';
+import { resolveParallel } from './steps/step-settings.ts';
 import { type Step, StepError, type StepName, type Workflow } from './workflow.ts';
 
 /** An undo step and the step that it undoes. */

@@ -1,12 +1,12 @@
 /* Decides the `version` of a definition that has none. A stored definition without one follows the rules of version 1. */
 
 import { BRANCHING_VERSION } from '@reeve/tasks';
-import { findBranchingFeature } from './check-branching.ts';
-import { listMisplacedConcats } from './check-concat.ts';
+import { findBranchingFeature } from './checks/check-branching.ts';
+import { listMisplacedConcats } from './checks/check-concat.ts';
 import { isItemCondition } from './condition.ts';
 import { findDependencies, sortTopologically } from './dependencies.ts';
 import { isReference } from './reference.ts';
-import { findNeeds, listRequired } from './step-needs.ts';
+import { findNeeds, listRequired } from './steps/step-needs.ts';
 import { splitPayload } from './task-template.ts';
 import {
   type AnyStep,

@@ -2,8 +2,8 @@ import type { ScheduleTick } from '@reeve/tasks';
 import { isConditionMet, isItemCondition } from './condition.ts';
 import type { Dependencies } from './dependencies.ts';
 import type { Scope } from './reference.ts';
-import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
-import { StepRules } from './step-rules.ts';
+import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './steps/step-outcome.ts';
+import { StepRules } from './steps/step-rules.ts';
 import { type AnyStep, isCleanupStep, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
 
 /** A step whose dependencies have all finished. */

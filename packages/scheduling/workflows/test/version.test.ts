@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { applyCorrection } from '../src/changed-steps.ts';
-import { checkRun, checkWorkflow } from '../src/check.ts';
+import { checkRun, checkWorkflow } from '../src/checks/check.ts';
 import { inheritVersions, withVersions } from '../src/version.ts';
 
 const task = { handler: 'h' };

@@ -13,11 +13,11 @@ import {
   watchEvent,
 } from '@reeve/wire';
 import type { ArmedWatch, Call, SessionExpiry } from './call.ts';
-import { formatAddress } from './member-address.ts';
-import type { Network } from './network.ts';
+import { formatAddress } from './network/member-address.ts';
+import type { Network } from './network/network.ts';
+import type { Address, Stream, StreamEnd } from './network/stream.ts';
 import { buildRequests, type Operation, type Request, requestFrame } from './requests.ts';
 import type { SeededRandom } from './seeded-random.ts';
-import type { Address, Stream, StreamEnd } from './stream.ts';
 import type { Timeline } from './timeline.ts';
 
 /** The part of the world that a client uses. */

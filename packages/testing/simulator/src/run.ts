@@ -2,7 +2,7 @@ import { dumpState, firstDifference, listEphemerals } from './checkers/equal-mem
 import { checkHistory } from './checkers/history.ts';
 import type { Client } from './client.ts';
 import { CLIENT_TIMEOUT_MS } from './client.ts';
-import { HEALTHY_NETWORK } from './network.ts';
+import { HEALTHY_NETWORK } from './network/network.ts';
 import type { Plan } from './plan.ts';
 import { runRecoveryChecks } from './recovery/recovery-checks.ts';
 import { perform } from './steps.ts';

@@ -6,12 +6,12 @@ import { Leaders } from './checkers/leaders.ts';
 import { CLIENT_TIMEOUT_MS, Client, type ClientWorld } from './client.ts';
 import { Disk } from './disk.ts';
 import { derivePassword, hashCredentials, Member, type MemberWorld } from './member.ts';
-import { formatAddress, readAddress } from './member-address.ts';
-import { Network } from './network.ts';
+import { formatAddress, readAddress } from './network/member-address.ts';
+import { Network } from './network/network.ts';
+import type { Address, Stream, StreamEnd } from './network/stream.ts';
 import type { Setup } from './plan.ts';
 import { noSabotage, type Sabotage } from './sabotage.ts';
 import { MeanRandom, SeededRandom } from './seeded-random.ts';
-import type { Address, Stream, StreamEnd } from './stream.ts';
 import { Timeline } from './timeline.ts';
 import type { Violation } from './violation.ts';
 

@@ -1,6 +1,6 @@
 import { fallBackOn } from '@reeve/base';
-import type { Engine } from './engine.ts';
-import { fourLetterWord } from './engine-process.ts';
+import type { Engine } from './servers/engine.ts';
+import { fourLetterWord } from './servers/engine-process.ts';
 
 /** The part of a client that is needed to walk the tree. */
 export interface Lister {

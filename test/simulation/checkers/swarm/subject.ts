@@ -5,9 +5,9 @@ import { EPOCH_MS } from '../../runtime/process.ts';
 import type { ContextCall, Execution, Job, Observations, Pass } from '../../swarm/observations.ts';
 import { applyPreset, listKeys, type OptionArgs, REPLACE_WITHIN_MS, toHandlerName } from '../../swarm/options.ts';
 import { findRun } from '../attempts.ts';
-import { groupBy } from '../groups.ts';
 import type { JournalWrite } from '../journals.ts';
 import type { Ledger } from '../ledger.ts';
+import { groupBy } from '../limits/groups.ts';
 import { isAuthorOf, isFanOut, type Run, readJob, type Task } from '../task.ts';
 import { type Calm, NEVER, type Period, positionOf, timeOf } from './timing.ts';
 

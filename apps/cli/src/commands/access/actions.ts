@@ -1,5 +1,7 @@
 import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
 import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
+import type { NamespaceAccess } from '@reeve/command/access/each-namespace';
+import { withAccess } from '@reeve/command/access/with-access';
 import { quote, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
@@ -8,8 +10,6 @@ import { parseRoleHolder } from '@reeve/command/input/role-holder';
 import { count } from '@reeve/command/output/format';
 import { barStream, showProgress } from '@reeve/command/output/progress';
 import { renderTable } from '@reeve/command/output/table';
-import { withAccess } from '@reeve/command/access/with-access';
-import type { NamespaceAccess } from '@reeve/command/access/each-namespace';
 
 /** Maximum number of znodes that `access check` inspects. */
 export const INSPECTED_ZNODES_MAX = 20_000;
@@ -239,4 +239,3 @@ function noteUnreadable({ output }: Context, namespaces: readonly string[]): voi
 }
 
 type Store = import('@reeve/access').AccessStore;
-

@@ -1,9 +1,9 @@
 import { ROLES, type Role } from '@reeve/access/roles';
-import { Argument, type Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import { parseIdentity, parseRoleHolder } from '@reeve/command/input/role-holder';
 import { withThousands } from '@reeve/command/output/format';
 import { withSettings } from '@reeve/command/settings';
+import { Argument, type Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 import { applyAccess, changeAccess, checkAccess, INSPECTED_ZNODES_MAX, listAccess, type RawApply } from './actions.ts';
 import { addRemoval } from './people-commands.ts';

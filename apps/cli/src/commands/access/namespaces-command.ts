@@ -1,10 +1,10 @@
 import { MEBIBYTE } from '@reeve/base/units';
-import type { Command } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { memoryWithin } from '@reeve/command/input/memory';
 import { namespaceName } from '@reeve/command/input/names';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { RawDeleteNamespace, RawLimitNamespace } from './change-namespaces.ts';
 

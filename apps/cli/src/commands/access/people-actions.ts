@@ -3,14 +3,14 @@ import { ROLES, type Role } from '@reeve/access/roles';
 import { messageOf, nearest } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
+import { dropRemoved } from '@reeve/command/access/removed-people';
+import { CliError, quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { hasName, isAccessShared, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/people';
 import { toPersonName } from '@reeve/console/person-name';
 import { NamespaceStore } from '@reeve/task-store';
 import { namespaceRoot } from '@reeve/tasks/namespace-name';
-import { CliError, quote, usageError } from '@reeve/command/cli-error';
-import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { dropRemoved } from '@reeve/command/access/removed-people';
 
 const IDENTITY = /^(sasl|digest|x509|ip):/;
 const SHARED_ACCESS = [

@@ -1,6 +1,6 @@
+import { withSettings } from '@reeve/command/settings';
 import type { Command } from 'commander';
 import { parsePerson } from '../../input/person.ts';
-import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawEnding } from './people-actions.ts';
 

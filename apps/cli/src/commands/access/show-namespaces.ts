@@ -1,10 +1,10 @@
-import type { NamespaceReport } from '@reeve/sdk';
 import { type Context, withoutNamespace, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderDetails } from '@reeve/command/output/details';
 import { ago, count, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { NamespaceReport } from '@reeve/sdk';
 
 export async function listNamespaces(context: Context): Promise<ExitCode> {
   const { output, signal } = context;

@@ -1,13 +1,13 @@
 import { formatDuration } from '@reeve/base';
-import type { Right, Token, TokenStore } from '@reeve/console/tokens';
-import type { AuditEntry } from '@reeve/tasks/audit';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
-import { readPerson } from '../../input/read-person.ts';
 import { ago } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import type { Right, Token, TokenStore } from '@reeve/console/tokens';
+import type { AuditEntry } from '@reeve/tasks/audit';
+import { readPerson } from '../../input/read-person.ts';
 
 /** Parsed options of `reeve token create`. */
 export interface RawToken {

@@ -1,11 +1,11 @@
-import { RIGHT_MEANINGS, RIGHTS, type Right } from '@reeve/console/rights';
-import type { Command } from 'commander';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { duration } from '@reeve/command/input/duration';
 import { addQueues } from '@reeve/command/input/names';
 import { optionValue } from '@reeve/command/input/option-value';
-import { parsePerson } from '../../input/person.ts';
 import { withSettings } from '@reeve/command/settings';
+import { RIGHT_MEANINGS, RIGHTS, type Right } from '@reeve/console/rights';
+import type { Command } from 'commander';
+import { parsePerson } from '../../input/person.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawToken } from './token-actions.ts';
 

@@ -1,6 +1,6 @@
-import type { Command } from 'commander';
 import { wholeNumber } from '@reeve/command/input/numbers';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { RawAudit } from './show-audit.ts';
 

@@ -1,3 +1,9 @@
+import { quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count, withThousands } from '@reeve/command/output/format';
+import { type Column, renderTable } from '@reeve/command/output/table';
+import { plainText } from '@reeve/command/output/terminal-text';
 import { parseTime, TIME_FORMS } from '@reeve/console/moment';
 import { type AuditReport, readAudit } from '@reeve/operations/audit';
 import { getSession } from '@reeve/sdk/following';
@@ -13,12 +19,6 @@ import {
   formatAuditPosition,
   parseAuditPosition,
 } from '@reeve/tasks/audit';
-import { quote, usageError } from '@reeve/command/cli-error';
-import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { count, withThousands } from '@reeve/command/output/format';
-import { type Column, renderTable } from '@reeve/command/output/table';
-import { plainText } from '@reeve/command/output/terminal-text';
 
 const LIMIT = 100;
 const PER_CATEGORY = 20;

@@ -1,7 +1,5 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isCoordinatorFile } from '@reeve/storage';
-import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { listManifests, type Manifest } from '@reeve/backup/repository/manifest';
 import { openRepository } from '@reeve/backup/repository/repository';
 import { findBackup } from '@reeve/backup/repository/verify';
@@ -16,6 +14,8 @@ import { runnerUser } from '@reeve/command/input/user';
 import { renderDetails } from '@reeve/command/output/details';
 import { count } from '@reeve/command/output/format';
 import { barStream } from '@reeve/command/output/progress';
+import { isCoordinatorFile } from '@reeve/storage';
+import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { PRIMARY_EPOCHS } from '../coordinator/backup-command.ts';
 import type { RawRestore } from './options.ts';
 import { isBackupFile } from './repository-actions.ts';

@@ -1,7 +1,7 @@
-import { type Command, Option } from 'commander';
-import { nameOption } from '@reeve/command/name-kinds';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameOption } from '@reeve/command/name-kinds';
 import { withOutputOptions } from '@reeve/command/settings';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
 import { type RawRestore, RESTORED_PARTS } from './options.ts';
 

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
+import { usageError } from '@reeve/command/cli-error';
 import { readConfiguredFiles } from '@reeve/coordinator';
 import { type HistoryTarget, parseBlobPlace } from '@reeve/history/backup';
-import { usageError } from '@reeve/command/cli-error';
 import { readServeConfig } from '@reeve/serve/config/read-config';
 import type { ServeConfig } from '@reeve/serve/config/schema';
 import { locateData } from '@reeve/serve/data-layout';

@@ -1,21 +1,21 @@
-import { formatDuration, messageOf } from '@reeve/base';
-import { updateBackupRecord } from '@reeve/task-store';
-import type { BackupRecord } from '@reeve/tasks';
 import { BackupError } from '@reeve/backup/backup-error';
 import { recordSuccess, toFailure } from '@reeve/backup/record-outcome';
 import { pruneBackups } from '@reeve/backup/repository/prune';
 import { openRepository, type Repository } from '@reeve/backup/repository/repository';
 import { StageProgress } from '@reeve/backup/stage-progress';
+import { formatDuration, messageOf } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { createLogger } from '../../logger.ts';
 import { count, formatBytes } from '@reeve/command/output/format';
 import { barStream } from '@reeve/command/output/progress';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { sendToParent, toHealth, waitForTurn } from '@reeve/command/processes/parent';
-import { serve } from '../../processes/serve.ts';
 import { toReport } from '@reeve/command/report-error';
+import { updateBackupRecord } from '@reeve/task-store';
+import type { BackupRecord } from '@reeve/tasks';
+import { createLogger } from '../../logger.ts';
+import { serve } from '../../processes/serve.ts';
 import { describeContent, describePrune, summarize } from './describe-backup.ts';
 import { BACKUPS_KEPT, type RawBackup } from './options.ts';
 

@@ -1,7 +1,4 @@
-import type { ReleaseReport } from '@reeve/durable/release-check/release-report';
-import type { Command } from 'commander';
 import { interrupted, usageError } from '@reeve/command/cli-error';
-import { nameOption } from '@reeve/command/name-kinds';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { duration } from '@reeve/command/input/duration';
@@ -9,9 +6,12 @@ import { withEnvFile } from '@reeve/command/input/env-file';
 import { readableFiles } from '@reeve/command/input/files';
 import { addQueues } from '@reeve/command/input/names';
 import { clientTls } from '@reeve/command/input/tls-files';
+import { nameOption } from '@reeve/command/name-kinds';
 import { barStream, type Progress, showProgress } from '@reeve/command/output/progress';
-import { formatReleaseReport } from '../../output/release-report.ts';
 import { withSettings } from '@reeve/command/settings';
+import type { ReleaseReport } from '@reeve/durable/release-check/release-report';
+import type { Command } from 'commander';
+import { formatReleaseReport } from '../../output/release-report.ts';
 import { type Act, examples } from '../action.ts';
 
 interface RawCheck {

@@ -1,12 +1,12 @@
 import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { count } from '@reeve/command/output/format';
 import type { Problem } from '@reeve/console/answers';
 import type { EnsembleView } from '@reeve/console/ensemble';
 import { findCoordinatorProblems, gradeProblem } from '@reeve/console/problems';
 import type { Overview } from '@reeve/sdk';
-import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { count } from '@reeve/command/output/format';
 import { readEnsemble, readStatus } from './read-status.ts';
 
 /** The lowest severity at which `reeve status --check` exits with a non-zero code. */

@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
-import type { Command } from 'commander';
 import { CliError, refusal } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { readPerson } from '../../input/read-person.ts';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
+import { readPerson } from '../../input/read-person.ts';
 import { type Act, examples } from '../action.ts';
 
 interface RawLink {

@@ -1,6 +1,4 @@
 import { messageOf } from '@reeve/base';
-import type { ConsoleOptions } from '@reeve/console';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import { headerName, proxyAddress } from '@reeve/command/input/proxy';
 import {
@@ -12,6 +10,8 @@ import {
   sessionLifetime,
 } from '@reeve/command/input/sign-in';
 import { readPem } from '@reeve/command/input/tls-files';
+import type { ConsoleOptions } from '@reeve/console';
+import type { Command } from 'commander';
 
 /** The parsed options of `withSignIn`. */
 export interface RawSignIn {

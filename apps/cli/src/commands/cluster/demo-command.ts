@@ -1,7 +1,7 @@
-import { type Command, Option } from 'commander';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withOutputOptions } from '@reeve/command/settings';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve demo`: runs tasks on a local cluster while killing its processes. */

@@ -1,6 +1,4 @@
 import { type Logger, MEBIBYTE } from '@reeve/base';
-import type { MasterCount } from '@reeve/master';
-import type { Command } from 'commander';
 import { ensureChroot } from '@reeve/command/chroot';
 import { type Context, checkNamespace } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
@@ -9,6 +7,9 @@ import { memoryWithin } from '@reeve/command/input/memory';
 import { plainName } from '@reeve/command/input/names';
 import { wholeNumber } from '@reeve/command/input/numbers';
 import { clientTls } from '@reeve/command/input/tls-files';
+import { withSettings } from '@reeve/command/settings';
+import type { MasterCount } from '@reeve/master';
+import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
@@ -16,7 +17,6 @@ import { CrashWatch } from '../../processes/crash-watch.ts';
 import { limitHeapGrowth } from '../../processes/limit-heap-growth.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawMaster extends RawStart, RawMetrics {

@@ -1,12 +1,12 @@
-import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
-import { formatResources } from '@reeve/tasks/resources';
-import type { Command } from 'commander';
 import { type Context, withReeve } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { ago, formatRequirements } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
 import { withSettings } from '@reeve/command/settings';
+import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
+import { formatResources } from '@reeve/tasks/resources';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 /** The columns of workers that are shown only if some row has a value. */

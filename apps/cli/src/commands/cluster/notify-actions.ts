@@ -1,11 +1,11 @@
-import type { NotifyStore, NotifyTarget } from '@reeve/console/notify';
-import { isNotifyUrl, listWebhookSecrets, WebhookKeyStore } from '@reeve/sdk/following';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import type { NotifyStore, NotifyTarget } from '@reeve/console/notify';
+import { isNotifyUrl, listWebhookSecrets, WebhookKeyStore } from '@reeve/sdk/following';
 
 /** Parsed options of `reeve notify secret`. */
 export interface RawSecret {

@@ -1,5 +1,5 @@
-import { type Command, Option } from 'commander';
 import { withSettings } from '@reeve/command/settings';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { RawSecret } from './notify-actions.ts';
 

@@ -1,4 +1,6 @@
 import { findExpiry } from '@reeve/base/certificates';
+import { clientTls } from '@reeve/command/input/tls-files';
+import type { Settings } from '@reeve/command/settings';
 import type { Problem } from '@reeve/console/answers';
 import { type EnsembleView, queryEnsemble } from '@reeve/console/ensemble';
 import { findProblems, readServices, readZooKeeperProblems, summarizeProblems } from '@reeve/console/problems';
@@ -6,8 +8,6 @@ import type { CallOptions, Overview, Reeve } from '@reeve/sdk';
 import { buildOverview, getSession, surveyCluster } from '@reeve/sdk/following';
 import { listBlobProblems } from '@reeve/task-store';
 import { type BackupProblem, type BackupRecord, listBackupProblems, listOutboxProblems } from '@reeve/tasks';
-import { clientTls } from '@reeve/command/input/tls-files';
-import type { Settings } from '@reeve/command/settings';
 import type { OutboxStatus } from '../outbox/status.ts';
 
 const PROBLEMS_PER_CODE_MAX = 100;

@@ -1,11 +1,11 @@
-import type { ReleaseSummary } from '@reeve/sdk';
-import type { Command } from 'commander';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
 import { withSettings } from '@reeve/command/settings';
+import type { ReleaseSummary } from '@reeve/sdk';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve releases`. */

@@ -1,11 +1,11 @@
-import type { Command } from 'commander';
 import { withEnvFile } from '@reeve/command/input/env-file';
 import { ALLOW_ANONYMOUS } from '@reeve/command/input/listen-host';
 import { port } from '@reeve/command/input/numbers';
 import { publicUrl } from '@reeve/command/input/origin';
+import { withOutputOptions } from '@reeve/command/settings';
 import type { RawServe } from '@reeve/serve/config/load-config';
 import { DATA_DIR } from '@reeve/serve/data-layout';
-import { withOutputOptions } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve serve`: everything that a server runs, as one service. */

@@ -1,6 +1,4 @@
 import { sleep } from '@reeve/base/timers';
-import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
-import { type Command, Option } from 'commander';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderDetails } from '@reeve/command/output/details';
@@ -8,6 +6,8 @@ import { ago, count, paintState, withThousands } from '@reeve/command/output/for
 import type { Output } from '@reeve/command/output/output';
 import { renderTable } from '@reeve/command/output/table';
 import { withSettings } from '@reeve/command/settings';
+import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { CheckLevel } from './check-status.ts';
 import type { Status } from './read-status.ts';

@@ -1,8 +1,6 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { formatDuration } from '@reeve/base';
-import type { RunnerUser } from '@reeve/worker';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
@@ -16,10 +14,12 @@ import { ALLOW_ORIGIN, allowedOrigin } from '@reeve/command/input/origin';
 import { runnerUser } from '@reeve/command/input/user';
 import type { Colors } from '@reeve/command/output/colors';
 import { count } from '@reeve/command/output/format';
-import { LocalCluster, type LocalClusterOptions } from '@reeve/serve/local-cluster';
 import type { SupervisorEvent } from '@reeve/command/processes/supervised-process';
-import { DATA_DIR } from '@reeve/serve/data-layout';
 import { DEFAULT_CONNECT, withIdentity, withOutputOptions } from '@reeve/command/settings';
+import { DATA_DIR } from '@reeve/serve/data-layout';
+import { LocalCluster, type LocalClusterOptions } from '@reeve/serve/local-cluster';
+import type { RunnerUser } from '@reeve/worker';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 interface RawUp {

@@ -1,10 +1,10 @@
-import { decodeWorkerAnnouncement } from '@reeve/sdk/following';
-import { Layout, type WorkerRecord } from '@reeve/tasks';
-import { baseName } from '@reeve/wire';
 import { type Context, openClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
+import { decodeWorkerAnnouncement } from '@reeve/sdk/following';
+import { Layout, type WorkerRecord } from '@reeve/tasks';
+import { baseName } from '@reeve/wire';
 import { type Change, Changes } from '../../znodes/changes.ts';
 
 /** `reeve workers --watch`: prints the current workers, then each change, until Ctrl-C. */

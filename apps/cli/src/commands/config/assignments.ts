@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import { readJson } from '@reeve/base';
-import type { JsonValue } from '@reeve/configuration';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { readArgument, readText } from '@reeve/command/input/text-input';
+import type { JsonValue } from '@reeve/configuration';
 
 /** How to interpret values on the command line. */
 export interface ValueForm {

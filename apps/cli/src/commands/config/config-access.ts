@@ -1,9 +1,9 @@
 import type { Client } from '@reeve/client';
-import type { ConfigOptions, JsonValue } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { type Context, withClient } from '@reeve/command/context';
 import { plainName } from '@reeve/command/input/names';
 import { withSettings } from '@reeve/command/settings';
+import type { ConfigOptions, JsonValue } from '@reeve/configuration';
+import type { Command } from 'commander';
 import { examples } from '../action.ts';
 
 /** Builds the options for the configuration classes: path, author and the schemas of Reeve's own keys. */

@@ -1,13 +1,13 @@
 import { constants } from 'node:os';
-import type { Command } from 'commander';
 import { quote, usageError } from '@reeve/command/cli-error';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { duration } from '@reeve/command/input/duration';
 import { optionValue } from '@reeve/command/input/option-value';
-import { addPair } from '../../input/pairs.ts';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { plainText } from '@reeve/command/output/terminal-text';
+import type { Command } from 'commander';
+import { addPair } from '../../input/pairs.ts';
 import type { Act } from '../action.ts';
 import { commandLine } from '../recipes/lock-options.ts';
 import { withSettingsAndExamples } from './config-access.ts';

@@ -1,11 +1,11 @@
 import { codeOf } from '@reeve/base';
+import type { Context } from '@reeve/command/context';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
 import type { ConfigFollower } from '@reeve/configuration';
 import type { Command } from 'commander';
-import type { Context } from '@reeve/command/context';
 import type { Pairs } from '../../input/pairs.ts';
-import { clientTls } from '@reeve/command/input/tls-files';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
 import { configPath } from './config-access.ts';
 
 /** How long to wait for a coordinator when there are no cached values to start with. */

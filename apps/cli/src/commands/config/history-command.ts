@@ -1,11 +1,11 @@
-import type { ConfigVersion } from '@reeve/configuration';
-import type { Command } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { formatTime } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import type { ConfigVersion } from '@reeve/configuration';
+import type { Command } from 'commander';
 import type { Act } from '../action.ts';
 import { withConfig, withSettingsAndExamples } from './config-access.ts';
 

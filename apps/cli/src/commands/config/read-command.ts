@@ -1,9 +1,9 @@
-import type { Command } from 'commander';
 import { CliError } from '@reeve/command/cli-error';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { renderTable } from '@reeve/command/output/table';
+import type { Command } from 'commander';
 import type { Act } from '../action.ts';
 import { valueText, withConfig, withSettingsAndExamples } from './config-access.ts';
 

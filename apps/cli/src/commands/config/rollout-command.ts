@@ -1,11 +1,11 @@
-import type { ConfigRollouts, RolloutFollower, RolloutStatus } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { count } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import type { ConfigRollouts, RolloutFollower, RolloutStatus } from '@reeve/configuration';
+import type { Command } from 'commander';
 import type { Act } from '../action.ts';
 import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
 import { type RawStage, stageText, toStage, withStageOptions } from './stage-options.ts';

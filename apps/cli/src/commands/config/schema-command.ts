@@ -1,10 +1,10 @@
-import type { JsonSchema } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { CliError, usageError } from '@reeve/command/cli-error';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPayload } from '@reeve/command/input/json-input';
+import { nameArgument } from '@reeve/command/name-kinds';
+import type { JsonSchema } from '@reeve/configuration';
+import type { Command } from 'commander';
 import type { Act } from '../action.ts';
 import { configOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
 

@@ -1,7 +1,7 @@
 import type { Client } from '@reeve/client';
+import type { Context } from '@reeve/command/context';
 import { type ConfigOptions, ConfigReader, documentAt, type JsonValue } from '@reeve/configuration';
 import { findIgnoredSettings, LENIENT_SETTINGS } from '@reeve/tasks';
-import type { Context } from '@reeve/command/context';
 
 const WARNINGS_MAX = 20;
 

@@ -1,7 +1,7 @@
-import type { Stage } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { optionValue } from '@reeve/command/input/option-value';
+import type { Stage } from '@reeve/configuration';
+import type { Command } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 
 /** Parsed options that select the subscribers of a rollout. */

@@ -1,11 +1,11 @@
 import { messageOf } from '@reeve/base';
-import type { ConfigEvent, KeyChange } from '@reeve/configuration';
-import type { Command } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { addPair } from '../../input/pairs.ts';
+import { nameArgument } from '@reeve/command/name-kinds';
 import type { Output } from '@reeve/command/output/output';
+import type { ConfigEvent, KeyChange } from '@reeve/configuration';
+import type { Command } from 'commander';
+import { addPair } from '../../input/pairs.ts';
 import { addRoleHint } from '../../role-hint.ts';
 import type { Act } from '../action.ts';
 import { withSettingsAndExamples } from './config-access.ts';

@@ -1,10 +1,10 @@
-import type { Changes, Stage } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
+import type { Changes, Stage } from '@reeve/configuration';
+import type { Command } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 import type { Act } from '../action.ts';
 import { parseAssignments, readDocument } from './assignments.ts';

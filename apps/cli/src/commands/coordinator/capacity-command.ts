@@ -1,12 +1,12 @@
 import { formatMebibytes } from '@reeve/base';
 import { MEBIBYTE } from '@reeve/base/units';
-import type { Capacity } from '@reeve/task-store';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { memoryWithin } from '@reeve/command/input/memory';
 import { withSettings } from '@reeve/command/settings';
+import type { Capacity } from '@reeve/task-store';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 interface RawCapacity {

@@ -1,13 +1,13 @@
 import { formatZxid } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
-import { type Comparison, compareReplicas } from '@reeve/console/compare-replicas';
-import { type EnsembleView, hasStoppedOverData, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
 import { CliError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { clientTls } from '@reeve/command/input/tls-files';
 import type { Output } from '@reeve/command/output/output';
 import { renderTable } from '@reeve/command/output/table';
+import { type Comparison, compareReplicas } from '@reeve/console/compare-replicas';
+import { type EnsembleView, hasStoppedOverData, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
 
 const TIMEOUT_MS = 600_000;
 /** A leader that differs resigns during the comparison. This is how long the others get to elect a new one. */

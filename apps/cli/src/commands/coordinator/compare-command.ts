@@ -1,6 +1,6 @@
-import type { Command } from 'commander';
 import { duration } from '@reeve/command/input/duration';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { RawCompare } from './compare-action.ts';
 

@@ -1,7 +1,7 @@
 import type { DataDirectories } from '@reeve/archive';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
+import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 
 /** Parsed options that locate a coordinator's data. */

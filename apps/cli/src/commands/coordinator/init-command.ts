@@ -1,6 +1,5 @@
 import { mkdir, readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { Command } from 'commander';
 import { quote, refusal, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
@@ -9,6 +8,7 @@ import { optionValue } from '@reeve/command/input/option-value';
 import { readTextSync } from '@reeve/command/input/text-input';
 import type { Output } from '@reeve/command/output/output';
 import { withOutputOptions } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 interface RawInit extends RawBackups {

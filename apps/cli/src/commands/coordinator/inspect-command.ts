@@ -1,11 +1,11 @@
 import type { InspectFilter, InspectItem } from '@reeve/archive';
-import type { SessionId } from '@reeve/wire';
-import type { Command } from 'commander';
-import { InvalidArgumentError } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withOutputOptions } from '@reeve/command/settings';
+import type { SessionId } from '@reeve/wire';
+import type { Command } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import { type Act, examples } from '../action.ts';
 import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
 

@@ -1,7 +1,7 @@
-import type { Command } from 'commander';
 import { duration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 interface RawChange {

@@ -1,6 +1,4 @@
 import type { AuthInfo, Client, ClientOptions } from '@reeve/client';
-import type { MigrateOptions } from '@reeve/migration';
-import type { Command } from 'commander';
 import { splitChroot } from '@reeve/command/chroot';
 import { CliError, interrupted, quote, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
@@ -8,9 +6,11 @@ import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { addIdentity } from '@reeve/command/input/identities';
 import { wholeNumber } from '@reeve/command/input/numbers';
 import { clientTls, type TlsFiles } from '@reeve/command/input/tls-files';
+import { withOutputOptions } from '@reeve/command/settings';
+import type { MigrateOptions } from '@reeve/migration';
+import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { comparisonLines, reportLines, shortcomings } from '../../output/migration.ts';
-import { withOutputOptions } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawMigrate {

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
-import type { Command } from 'commander';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count } from '@reeve/command/output/format';
 import { withOutputOptions } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 const INSTALL = 'Run "reeve cluster apply", or copy each host\'s directory to its /etc/reeve.';

@@ -1,7 +1,5 @@
 import { formatZxid, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { type EnsembleView, listCertificateProblems, type MemberStatus, queryEnsemble } from '@reeve/console/ensemble';
-import type { Command } from 'commander';
 import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { duration } from '@reeve/command/input/duration';
@@ -9,6 +7,8 @@ import { clientTls } from '@reeve/command/input/tls-files';
 import type { Output } from '@reeve/command/output/output';
 import { renderTable } from '@reeve/command/output/table';
 import { withSettings } from '@reeve/command/settings';
+import { type EnsembleView, listCertificateProblems, type MemberStatus, queryEnsemble } from '@reeve/console/ensemble';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 /** Exit codes by status, as monitoring systems expect them. */

@@ -15,14 +15,14 @@ import {
 import { dirname } from 'node:path';
 import { codeOf, messageOf } from '@reeve/base';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
-import { type Reeve, ReeveError } from '@reeve/sdk';
-import { getSession, listReceivedKeys } from '@reeve/sdk/changing';
-import { KEY_BYTES, KEY_FILE_VARIABLE, keepEncrypted, readKeyFile, requireKeyId } from '@reeve/sdk-core/encryption';
-import type { TaskId } from '@reeve/tasks';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderTable } from '@reeve/command/output/table';
+import { type Reeve, ReeveError } from '@reeve/sdk';
+import { getSession, listReceivedKeys } from '@reeve/sdk/changing';
+import { KEY_BYTES, KEY_FILE_VARIABLE, keepEncrypted, readKeyFile, requireKeyId } from '@reeve/sdk-core/encryption';
+import type { TaskId } from '@reeve/tasks';
 
 const PAGE_SIZE = 1_000;
 

@@ -1,5 +1,5 @@
-import type { Command } from 'commander';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve encryption`: creates keys, and counts what each one encrypts. */

@@ -1,5 +1,4 @@
 import { fileURLToPath } from 'node:url';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, checkNamespace } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
@@ -14,14 +13,15 @@ import {
 import { parseMemory } from '@reeve/command/input/memory';
 import { port } from '@reeve/command/input/numbers';
 import { optionValue } from '@reeve/command/input/option-value';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { instructions, toHealth } from '@reeve/command/processes/parent';
+import { identityEnvironment, withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 import { type RawResources, withResources } from '../../input/resources.ts';
-import { clientTls } from '@reeve/command/input/tls-files';
 import { createLogger } from '../../logger.ts';
-import { instructions, toHealth } from '@reeve/command/processes/parent';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { identityEnvironment, withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 
 interface RawAgent extends RawStart, RawResources, RawListenCertificate {

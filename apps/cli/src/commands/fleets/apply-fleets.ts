@@ -1,4 +1,12 @@
 import { formatDuration, formatNames } from '@reeve/base';
+import { CliError, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { resolveAuthor, retryOnConflict, withFleets } from '@reeve/command/fleet-access';
+import { inputName } from '@reeve/command/input/contents';
+import { readText } from '@reeve/command/input/text-input';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { count, formatBytes } from '@reeve/command/output/format';
 import {
   awaitsCheck,
   type FleetSpec,
@@ -9,20 +17,12 @@ import {
   workerKind,
 } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
-import { CliError, usageError } from '@reeve/command/cli-error';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { resolveAuthor, retryOnConflict, withFleets } from '@reeve/command/fleet-access';
 import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
 import { followRollout } from '../../fleets/follow-rollout.ts';
 import { type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
 import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
-import { inputName } from '@reeve/command/input/contents';
-import { readText } from '@reeve/command/input/text-input';
-import { clientTls } from '@reeve/command/input/tls-files';
-import { count, formatBytes } from '@reeve/command/output/format';
 
 /** Parsed options of `reeve fleet apply`. */
 export interface RawApply {

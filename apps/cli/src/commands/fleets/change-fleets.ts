@@ -1,3 +1,7 @@
+import { CliError, quote, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { requireFleet, resolveAuthor, retryOnConflict, withFleets } from '@reeve/command/fleet-access';
 import {
   type FleetSpec,
   findRevision,
@@ -8,10 +12,6 @@ import {
   withScale,
 } from '@reeve/fleets';
 import type { StoredFleet } from '@reeve/task-store/fleets';
-import { CliError, quote, usageError } from '@reeve/command/cli-error';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { requireFleet, resolveAuthor, retryOnConflict, withFleets } from '@reeve/command/fleet-access';
 import { followRollout } from '../../fleets/follow-rollout.ts';
 import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { changeEach } from '../change-each.ts';

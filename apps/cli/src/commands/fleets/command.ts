@@ -1,9 +1,9 @@
-import type { Command } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Context } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 import { withAuthorOptions } from '../config/config-access.ts';
 import type { RawApply } from './apply-fleets.ts';

@@ -1,12 +1,12 @@
 import { messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
-import type { WorkerProcess } from '@reeve/fleets';
-import { type FleetStore, fetchFromHost } from '@reeve/task-store/fleets';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { requireFleet, withFleets } from '@reeve/command/fleet-access';
 import { clientTls } from '@reeve/command/input/tls-files';
+import type { WorkerProcess } from '@reeve/fleets';
+import { type FleetStore, fetchFromHost } from '@reeve/task-store/fleets';
 
 const POLL_MS = 500;
 const REQUEST_MS_MAX = 10_000;

@@ -1,9 +1,5 @@
-import { waitForFleetWorkers } from '@reeve/hosts/deploy/wait-for-workers';
 import { formatDuration } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import { type HostDrain, isDrained } from '@reeve/fleets';
-import type { StoredHost } from '@reeve/task-store/fleets';
-import { formatResources } from '@reeve/tasks/resources';
 import { CliError, quote } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
@@ -11,6 +7,10 @@ import { retryOnConflict } from '@reeve/command/fleet-access';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import { type HostDrain, isDrained } from '@reeve/fleets';
+import { waitForFleetWorkers } from '@reeve/hosts/deploy/wait-for-workers';
+import type { StoredHost } from '@reeve/task-store/fleets';
+import { formatResources } from '@reeve/tasks/resources';
 
 interface DrainRequest {
   readonly forMs: number | undefined;
@@ -47,7 +47,6 @@ export async function drainHosts(
   if (waitMs !== undefined) await waitForFleetWorkers(context, names, waitMs);
   return EXIT_CODES.ok;
 }
-
 
 export function resumeHosts(context: Context, names: readonly string[]): Promise<ExitCode> {
   return changeHosts(context, names, undefined);

@@ -1,7 +1,7 @@
-import type { Command } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { duration } from '@reeve/command/input/duration';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
 interface RawDrain {

@@ -1,3 +1,8 @@
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { requireFleet, withFleets } from '@reeve/command/fleet-access';
+import { count, formatTime } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 import {
   describeRefusal,
   type HostedWorker,
@@ -7,13 +12,8 @@ import {
   rolloutProgress,
 } from '@reeve/fleets';
 import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { describeWatch } from '../../fleets/describe-watch.ts';
-import { requireFleet, withFleets } from '@reeve/command/fleet-access';
 import { isEmpty } from '../../fleets/follow-rollout.ts';
-import { count, formatTime } from '@reeve/command/output/format';
-import { renderTable } from '@reeve/command/output/table';
 
 /** `reeve fleet list`. */
 export async function listFleets({ output, ...rest }: Context): Promise<ExitCode> {

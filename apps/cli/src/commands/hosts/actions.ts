@@ -1,3 +1,5 @@
+import type { Context } from '@reeve/command/context';
+import type { RawBackups } from '@reeve/command/input/cluster-options';
 import { readClusterDirectory } from '@reeve/hosts/cluster-directory';
 import { adoptHosts } from '@reeve/hosts/deploy/adopt-hosts';
 import { applyHosts, previewHosts, restartInstalled } from '@reeve/hosts/deploy/apply-hosts';
@@ -5,8 +7,6 @@ import { changeHosts, type HostChange } from '@reeve/hosts/deploy/change-hosts';
 import { Deployment, type DeploymentOptions } from '@reeve/hosts/deploy/deployment';
 import { type RestoreRequest, restoreHosts } from '@reeve/hosts/deploy/restore-hosts';
 import { noteLocalBackups, noteOutdatedCopies, readOwnVersion, readServeChoices } from '@reeve/hosts/serve-choices';
-import type { Context } from '@reeve/command/context';
-import type { RawBackups } from '@reeve/command/input/cluster-options';
 
 export type ClusterOptions = Omit<DeploymentOptions, 'version'>;
 

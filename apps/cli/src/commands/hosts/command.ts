@@ -1,4 +1,3 @@
-import { type Command, Option } from 'commander';
 import { quote, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
@@ -6,6 +5,7 @@ import { parseDestination, parseHost, parseHosts, withBackupOptions } from '@ree
 import { duration } from '@reeve/command/input/duration';
 import { optionValue } from '@reeve/command/input/option-value';
 import { withOutputOptions } from '@reeve/command/settings';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { ClusterOptions } from './actions.ts';
 

@@ -1,14 +1,14 @@
-import { forgetOutbox, openTable, runOutbox, type SqlTable } from '@reeve/relay';
-import { Layout } from '@reeve/tasks';
 import { CliError, quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { readUrlFile } from '../../input/database-file.ts';
 import { outboxName } from '@reeve/command/input/names';
 import { clientTls } from '@reeve/command/input/tls-files';
-import { createLogger } from '../../logger.ts';
 import { ago, count } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import { forgetOutbox, openTable, runOutbox, type SqlTable } from '@reeve/relay';
+import { Layout } from '@reeve/tasks';
+import { readUrlFile } from '../../input/database-file.ts';
+import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
 import { startService } from '../../processes/start-service.ts';
 import type { RawForget, RawList, RawRun, RawSelection, RawTable } from './options.ts';

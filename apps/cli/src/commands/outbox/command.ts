@@ -1,9 +1,9 @@
-import { formatSchema, SCHEMA_KINDS, type SchemaKind } from '@reeve/relay/schema';
-import { type Command, Option } from 'commander';
 import { duration, sessionDuration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { withStartTimeout } from '../../processes/start-service.ts';
 import { withSettings } from '@reeve/command/settings';
+import { formatSchema, SCHEMA_KINDS, type SchemaKind } from '@reeve/relay/schema';
+import { type Command, Option } from 'commander';
+import { withStartTimeout } from '../../processes/start-service.ts';
 import { type Act, examples } from '../action.ts';
 import { type RawForget, type RawList, type RawRun, type RawSelection, type RawTable, ROW_STATES } from './options.ts';
 

@@ -1,4 +1,9 @@
 import { withoutPasswords } from '@reeve/base';
+import { CliError, quote } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { ago, withThousands } from '@reeve/command/output/format';
+import { renderTable } from '@reeve/command/output/table';
 import type { CallOptions, Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { readOutboxes } from '@reeve/task-store';
@@ -9,11 +14,6 @@ import {
   type OutboxReport,
   type OutboxState,
 } from '@reeve/tasks';
-import { CliError, quote } from '@reeve/command/cli-error';
-import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
-import { ago, withThousands } from '@reeve/command/output/format';
-import { renderTable } from '@reeve/command/output/table';
 
 export interface OutboxStatus extends OutboxState {
   readonly problems: readonly OutboxProblem[];

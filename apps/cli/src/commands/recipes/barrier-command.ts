@@ -1,14 +1,14 @@
 import { codeOf } from '@reeve/base';
-import type { Command } from 'commander';
 import { CliError, usageError } from '@reeve/command/cli-error';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { duration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { servicePath } from '../../input/service-name.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
-import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawEnter } from './barrier-enter.ts';
 import { withSessionOptions } from './lock-options.ts';

@@ -1,8 +1,8 @@
 import { codeOf } from '@reeve/base';
-import type { DoubleBarrier } from '@reeve/recipes';
 import { CliError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { DoubleBarrier } from '@reeve/recipes';
 import { servicePath } from '../../input/service-name.ts';
 import { runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';

@@ -1,6 +1,6 @@
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
 import { duration, sessionDuration } from '@reeve/command/input/duration';
+import type { Command } from 'commander';
 
 /** Parsed options of commands that run a user command under a lock, lease or election. */
 export interface RawLockOptions {

@@ -1,8 +1,8 @@
-import type { Command } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { duration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 import { withSessionOptions } from './lock-options.ts';
 import type { RawQueueLs } from './queue-inspect.ts';

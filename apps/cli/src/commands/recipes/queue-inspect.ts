@@ -1,12 +1,12 @@
 import { fallBackOn } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import type { QueueItemView, QueueStats } from '@reeve/recipes';
 import { CliError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { servicePath } from '../../input/service-name.ts';
 import { ago, formatTime } from '@reeve/command/output/format';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { QueueItemView, QueueStats } from '@reeve/recipes';
+import { servicePath } from '../../input/service-name.ts';
 
 const ITEMS_DEFAULT = 100;
 

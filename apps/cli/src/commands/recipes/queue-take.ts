@@ -1,10 +1,10 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
-import type { Queue, QueueItem } from '@reeve/recipes';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { Queue, QueueItem } from '@reeve/recipes';
 import { servicePath } from '../../input/service-name.ts';
 import { runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';

@@ -1,10 +1,10 @@
 import { codeOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
-import type { Lease, LossReason, Participant, WaitOptions } from '@reeve/recipes';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { Lease, LossReason, Participant, WaitOptions } from '@reeve/recipes';
 import { describeParticipant } from '../../output/participants.ts';
 import { type GatedExit, runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';

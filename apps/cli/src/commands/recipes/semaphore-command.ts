@@ -1,13 +1,13 @@
 import type { Client } from '@reeve/client';
-import type { Command } from 'commander';
 import { usageError } from '@reeve/command/cli-error';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { servicePath } from '../../input/service-name.ts';
 import { showParticipants } from '../../output/participants.ts';
-import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { revoke } from './lock-command.ts';
 import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions } from './lock-options.ts';

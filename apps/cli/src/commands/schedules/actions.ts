@@ -1,12 +1,12 @@
 import { formatDuration } from '@reeve/base';
-import { timeZone } from '@reeve/schedules';
-import type { Reeve } from '@reeve/sdk';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderTable } from '@reeve/command/output/table';
+import { timeZone } from '@reeve/schedules';
+import type { Reeve } from '@reeve/sdk';
 import { formatLocalTime, renderTicks } from '../../output/ticks.ts';
 import { type Changed, changeEach } from '../change-each.ts';
-import { awaitTask } from '../tasks/await-task.ts';
+import { awaitTask } from '../submit/await-task.ts';
 import { formatSchedule, listColumns, summarizeBackfill } from './format.ts';
 
 /** The parsed flags of `reeve schedules run`. */

@@ -1,15 +1,15 @@
 import { basename } from 'node:path';
 import { formatDuration } from '@reeve/base';
-import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { inputName, isStandardInput } from '@reeve/command/input/contents';
-import { readPerson } from '../../input/read-person.ts';
-import { readSchedules } from '../../input/schedule-file.ts';
 import { readText } from '@reeve/command/input/text-input';
 import { count } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
+import { readPerson } from '../../input/read-person.ts';
+import { readSchedules } from '../../input/schedule-file.ts';
 
 /** The parsed flags of `reeve schedules apply`. */
 export interface RawApply {

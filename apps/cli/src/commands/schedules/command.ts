@@ -1,11 +1,11 @@
-import { type Command, Option } from 'commander';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { duration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
-import { withTaskOptions } from '../tasks/task-options.ts';
-import { withWork } from '../tasks/work-options.ts';
+import { withTaskOptions } from '../submit/task-options.ts';
+import { withWork } from '../submit/work-options.ts';
 import type { RawBackfill, RawDelete, RawPause, RawResume, RawRun } from './actions.ts';
 import type { RawApply } from './apply-schedules.ts';
 import type { RawImportCrontab } from './import-crontab.ts';

@@ -1,10 +1,10 @@
 import { formatDuration, formatExactDuration } from '@reeve/base';
-import type { BackfilledTick, ScheduleReport, TaskFate, TickOutcome } from '@reeve/sdk';
 import { type Detail, renderDetails } from '@reeve/command/output/details';
 import { ago, count, describeWork, paintState, tagsText } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
-import { describeRule } from '../../output/rule.ts';
 import type { Column } from '@reeve/command/output/table';
+import type { BackfilledTick, ScheduleReport, TaskFate, TickOutcome } from '@reeve/sdk';
+import { describeRule } from '../../output/rule.ts';
 import { listDemands } from '../../output/task-settings.ts';
 import { choosePrecision, formatLocalTime, renderTicks } from '../../output/ticks.ts';
 

@@ -1,5 +1,14 @@
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
+import { CliError, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { inputName, isStandardInput } from '@reeve/command/input/contents';
+import { userName } from '@reeve/command/input/local-identity';
+import { readText } from '@reeve/command/input/text-input';
+import { count } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
+import { type Column, renderTable } from '@reeve/command/output/table';
 import {
   type Crontab,
   type CrontabForm,
@@ -10,16 +19,7 @@ import {
   zoneName,
 } from '@reeve/schedules';
 import type { ApplyReport, ScheduleRequest } from '@reeve/sdk';
-import { CliError, usageError } from '@reeve/command/cli-error';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { inputName, isStandardInput } from '@reeve/command/input/contents';
-import { userName } from '@reeve/command/input/local-identity';
-import { readText } from '@reeve/command/input/text-input';
-import { count } from '@reeve/command/output/format';
-import type { Output } from '@reeve/command/output/output';
-import { type Column, renderTable } from '@reeve/command/output/table';
-import { type RawTaskOptions, toSubmitOptions } from '../tasks/task-options.ts';
+import { type RawTaskOptions, toSubmitOptions } from '../submit/task-options.ts';
 import { applyAll, printNotes, type RawApply, resultColumns, toApplyOptions } from './apply-schedules.ts';
 import { type RawPolicy, toPolicy } from './put-schedule.ts';
 

@@ -1,18 +1,18 @@
-import { timeZone as offsetsIn } from '@reeve/schedules';
-import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { defined } from '../../input/defined.ts';
 import { readPayload } from '@reeve/command/input/json-input';
+import type { Output } from '@reeve/command/output/output';
+import { timeZone as offsetsIn } from '@reeve/schedules';
+import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
+import { defined } from '../../input/defined.ts';
 import { readPerson } from '../../input/read-person.ts';
 import { readWorkflow, toWorkflowTask } from '../../input/workflow-file.ts';
-import type { Output } from '@reeve/command/output/output';
 import { describeRule } from '../../output/rule.ts';
 import { renderTicks } from '../../output/ticks.ts';
-import { buildRequest } from '../tasks/submit-command.ts';
-import { type RawTaskOptions, toSubmitOptions } from '../tasks/task-options.ts';
-import type { RawWork } from '../tasks/work-options.ts';
+import { buildRequest } from '../submit/submit-command.ts';
+import { type RawTaskOptions, toSubmitOptions } from '../submit/task-options.ts';
+import type { RawWork } from '../submit/work-options.ts';
 
 /** The options for overlapping, missed and failing runs. */
 export interface RawPolicy {

@@ -1,13 +1,13 @@
-import type { PolicyName } from '@reeve/discovery';
-import { type Command, InvalidArgumentError, Option } from 'commander';
-import { nameArgument } from '@reeve/command/name-kinds';
-import { address } from '../../input/address.ts';
 import { duration, sessionDuration } from '@reeve/command/input/duration';
 import { port, wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { withSettings } from '@reeve/command/settings';
+import type { PolicyName } from '@reeve/discovery';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { address } from '../../input/address.ts';
 import { addPair } from '../../input/pairs.ts';
 import { PROBE_FORMS } from '../../input/probe-forms.ts';
 import { withStartTimeout } from '../../processes/start-service.ts';
-import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import type { RawRegister } from './register.ts';
 import type { RawResolve } from './resolve.ts';

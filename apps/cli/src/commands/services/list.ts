@@ -1,10 +1,10 @@
-import { endpointOf, listServices, readService, type ServiceInstance, type ServiceListing } from '@reeve/discovery';
 import { type Context, withClient } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import type { Colors } from '@reeve/command/output/colors';
 import { ago } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import { endpointOf, listServices, readService, type ServiceInstance, type ServiceListing } from '@reeve/discovery';
 import { servicesRoot } from './sessions.ts';
 
 export function listInstances(context: Context, name: string | undefined): Promise<ExitCode | undefined> {

@@ -1,5 +1,8 @@
 import { messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import { usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import {
   type Check,
   commandCheck,
@@ -10,9 +13,6 @@ import {
   type RegistrationOptions,
   tcpCheck,
 } from '@reeve/discovery';
-import { usageError } from '@reeve/command/cli-error';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import type { Address } from '../../input/address.ts';
 import { parseAddress } from '../../input/address.ts';
 import type { Pairs } from '../../input/pairs.ts';

@@ -1,7 +1,7 @@
-import { endpointOf, Locality, Picker, type PolicyName, policyOf, type ServiceInstance, uriOf } from '@reeve/discovery';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { endpointOf, Locality, Picker, type PolicyName, policyOf, type ServiceInstance, uriOf } from '@reeve/discovery';
 import type { Pairs } from '../../input/pairs.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 

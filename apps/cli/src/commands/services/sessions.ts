@@ -1,10 +1,10 @@
-import { Sessions } from '@reeve/discovery';
 import { type Context, requireNamespace } from '@reeve/command/context';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { interruptible } from '@reeve/command/processes/interruptible';
-import { type RawStart, startService } from '../../processes/start-service.ts';
 import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
 import type { Settings } from '@reeve/command/settings';
+import { Sessions } from '@reeve/discovery';
+import { type RawStart, startService } from '../../processes/start-service.ts';
 
 /** The root znode of service discovery. */
 export function servicesRoot({ root }: Settings): string {

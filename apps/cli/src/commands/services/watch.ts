@@ -1,3 +1,6 @@
+import type { Context } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { Output } from '@reeve/command/output/output';
 import {
   endpointOf,
   type ServiceInstance,
@@ -6,9 +9,6 @@ import {
   ServiceView,
   type ViewEvent,
 } from '@reeve/discovery';
-import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import type { Output } from '@reeve/command/output/output';
 import { paintInstance } from './list.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 

@@ -1,11 +1,13 @@
 import { setTimeout } from '@reeve/base/timers';
-import type { Reeve, RetryFlags } from '@reeve/sdk';
-import type { ChangeOrder, ChangeProgress, Selection } from '@reeve/sdk/changing';
-import type { Change, ChangeChoice } from '@reeve/task-index';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import { count } from '@reeve/command/output/format';
+import { barStream, showProgress } from '@reeve/command/output/progress';
+import type { Reeve, RetryFlags } from '@reeve/sdk';
+import type { ChangeOrder, ChangeProgress, Selection } from '@reeve/sdk/changing';
+import type { Change, ChangeChoice } from '@reeve/task-index';
 import { prompt } from '../../input/prompt.ts';
 import {
   countsText,
@@ -15,8 +17,6 @@ import {
   outcomeText,
   QUESTIONS,
 } from '../../output/bulk-change.ts';
-import { count } from '@reeve/command/output/format';
-import { barStream, showProgress } from '@reeve/command/output/progress';
 import { FILTER_OPTIONS, type RawFilter, toFilter } from './filter-options.ts';
 import { pickRetryFlags } from './retry-flags.ts';
 

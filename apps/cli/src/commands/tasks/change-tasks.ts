@@ -1,18 +1,18 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
-import type { Reeve, RetryResult, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
-import { taskIdOf } from '@reeve/sdk/requests';
-import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { defined } from '../../input/defined.ts';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import type { Reeve, RetryResult, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
+import { taskIdOf } from '@reeve/sdk/requests';
+import type { TaskChangesStore } from '@reeve/task-store';
+import { defined } from '../../input/defined.ts';
 import { formatRetryPlan } from '../../output/retry-plan.ts';
 import { changeEach } from '../change-each.ts';
-import { awaitStatus } from './await-task.ts';
+import { awaitStatus } from '../submit/await-task.ts';
+import { explainEarlyExit } from '../submit/early-exit.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
-import { explainEarlyExit } from './early-exit.ts';
 import { pickRetryFlags } from './retry-flags.ts';
 
 /** Parsed options of `reeve tasks cancel`. */

@@ -1,11 +1,11 @@
-import type { FindQuery } from '@reeve/sdk';
-import { type Command, Option } from 'commander';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { duration } from '@reeve/command/input/duration';
 import { withEnvFile } from '@reeve/command/input/env-file';
 import { queueName } from '@reeve/command/input/names';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import type { FindQuery } from '@reeve/sdk';
+import { type Command, Option } from 'commander';
 import { type Act, examples } from '../action.ts';
 import type { RawChange } from './change-matching.ts';
 import type { RawCancel, RawMove } from './change-tasks.ts';

@@ -1,7 +1,7 @@
 import { codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { TaskHandle, TaskReport } from '@reeve/sdk';
 import type { Output } from '@reeve/command/output/output';
+import type { TaskHandle, TaskReport } from '@reeve/sdk';
 
 /** Most tasks finish before the first poll. */
 const FIRST_POLL_MS = 1_000;

@@ -1,8 +1,8 @@
+import { quote, usageError } from '@reeve/command/cli-error';
+import { queueName } from '@reeve/command/input/names';
+import { nameOption } from '@reeve/command/name-kinds';
 import type { FilterField, IndexFilter, Phase } from '@reeve/task-index';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { quote, usageError } from '@reeve/command/cli-error';
-import { nameOption } from '@reeve/command/name-kinds';
-import { queueName } from '@reeve/command/input/names';
 
 const TASK_STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
 const PHASES: readonly Phase[] = ['ready', 'delayed', 'retrying', 'sleeping'];

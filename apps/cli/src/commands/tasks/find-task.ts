@@ -1,7 +1,7 @@
-import type { FindQuery } from '@reeve/sdk';
 import { CliError, quote } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
+import type { FindQuery } from '@reeve/sdk';
 
 /** `reeve tasks find`. */
 export async function findTask(context: Context, { unique, handler, workflow, scope }: FindQuery): Promise<undefined> {

@@ -1,4 +1,16 @@
 import { formatDuration } from '@reeve/base';
+import { type Context, withReeve } from '@reeve/command/context';
+import type { ExitCode } from '@reeve/command/exit-codes';
+import { type Detail, renderDetails } from '@reeve/command/output/details';
+import {
+  describeBlob,
+  describeState,
+  describeWork,
+  formatTime,
+  paintState,
+  tagsText,
+} from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
 import type { TaskReport, TaskSteps } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { toTaskProgress } from '@reeve/tasks';
@@ -6,11 +18,6 @@ import { toDeadlineTimes } from '@reeve/tasks/deadlines';
 import { numberAttempt, splitAttempts } from '@reeve/tasks/resumptions';
 import { describeCauses } from '@reeve/tasks/task-error';
 import { formatValue } from '@reeve/tasks/value-text';
-import { type Context, withReeve } from '@reeve/command/context';
-import type { ExitCode } from '@reeve/command/exit-codes';
-import { type Detail, renderDetails } from '@reeve/command/output/details';
-import { describeBlob, describeState, describeWork, formatTime, paintState, tagsText } from '@reeve/command/output/format';
-import type { Output } from '@reeve/command/output/output';
 import { formatPendingSignals, renderSteps } from '../../output/steps.ts';
 import { listDemands } from '../../output/task-settings.ts';
 

@@ -1,6 +1,6 @@
+import { type Context, withReeve } from '@reeve/command/context';
 import { readTaskValue } from '@reeve/sdk/following';
 import { taskIdOf } from '@reeve/sdk/requests';
-import { type Context, withReeve } from '@reeve/command/context';
 
 /** `reeve tasks get` with `--payload`, `--result` or `--step`. */
 export async function getValue(

@@ -1,11 +1,11 @@
-import type { Reeve, TaskSummary } from '@reeve/sdk';
-import { decryptPage, getSession, listWithArchived, MatchingTasks } from '@reeve/sdk/changing';
-import { taskIdOf } from '@reeve/sdk/requests';
 import { type Context, withReeve } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { ago, describeStatus, describeWork, paintState, tagsText } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import type { Reeve, TaskSummary } from '@reeve/sdk';
+import { decryptPage, getSession, listWithArchived, MatchingTasks } from '@reeve/sdk/changing';
+import { taskIdOf } from '@reeve/sdk/requests';
 import { type RawFilter, toFilter } from './filter-options.ts';
 
 /** Parsed options of `reeve tasks list`. */

@@ -1,7 +1,7 @@
-import { taskIdOf } from '@reeve/sdk/requests';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
+import { taskIdOf } from '@reeve/sdk/requests';
 import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
 

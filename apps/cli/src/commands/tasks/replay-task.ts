@@ -1,13 +1,13 @@
-import type { ReplayReport } from '@reeve/durable/release-check/release-report';
-import { getSession } from '@reeve/sdk/following';
-import { isTaskId, type TaskId } from '@reeve/tasks';
-import { runReplay } from '@reeve/worker/release-check';
 import { interrupted, quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readableFiles } from '@reeve/command/input/files';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { plainText } from '@reeve/command/output/terminal-text';
+import type { ReplayReport } from '@reeve/durable/release-check/release-report';
+import { getSession } from '@reeve/sdk/following';
+import { isTaskId, type TaskId } from '@reeve/tasks';
+import { runReplay } from '@reeve/worker/release-check';
 
 /** Parsed arguments of `reeve tasks replay`. */
 export interface RawReplay {

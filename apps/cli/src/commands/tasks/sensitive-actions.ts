@@ -1,9 +1,9 @@
-import { SensitiveStore } from '@reeve/task-store';
-import { Layout } from '@reeve/tasks';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderTable } from '@reeve/command/output/table';
+import { SensitiveStore } from '@reeve/task-store';
+import { Layout } from '@reeve/tasks';
 
 interface Declared {
   readonly handler: string;

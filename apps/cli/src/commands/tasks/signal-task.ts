@@ -1,10 +1,10 @@
-import { withSender } from '@reeve/sdk/following';
-import { taskIdOf } from '@reeve/sdk/requests';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { defined } from '../../input/defined.ts';
 import { readPayload } from '@reeve/command/input/json-input';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import { withSender } from '@reeve/sdk/following';
+import { taskIdOf } from '@reeve/sdk/requests';
+import { defined } from '../../input/defined.ts';
 
 /** Parsed options of `reeve tasks signal`. */
 export interface RawSignal {

@@ -1,8 +1,8 @@
-import { type TaskEvent, taskIdOf } from '@reeve/sdk';
-import { formatValue } from '@reeve/tasks/value-text';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import type { Output } from '@reeve/command/output/output';
+import { type TaskEvent, taskIdOf } from '@reeve/sdk';
+import { formatValue } from '@reeve/tasks/value-text';
 
 export interface RawStreamTask {
   readonly name?: string;

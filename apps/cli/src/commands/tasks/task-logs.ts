@@ -1,3 +1,9 @@
+import { CliError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { fleetToken } from '@reeve/command/fleet-access';
+import { clientTls } from '@reeve/command/input/tls-files';
+import { count } from '@reeve/command/output/format';
 import {
   AttemptLogs,
   countStartedAttempts,
@@ -8,16 +14,10 @@ import {
   streamAttemptLog,
 } from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
-import { decryptRecord, type Keys, keepEncrypted } from '@reeve/sdk-core/encryption';
 import { getSession } from '@reeve/sdk/following';
 import { taskIdOf } from '@reeve/sdk/requests';
+import { decryptRecord, type Keys, keepEncrypted } from '@reeve/sdk-core/encryption';
 import { findRecordedAttempt, isSuspended, splitAttempts } from '@reeve/tasks/resumptions';
-import { CliError } from '@reeve/command/cli-error';
-import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { fleetToken } from '@reeve/command/fleet-access';
-import { clientTls } from '@reeve/command/input/tls-files';
-import { count } from '@reeve/command/output/format';
 import { LogPrinter } from '../../output/log-printer.ts';
 
 export interface RawTaskLogs {

@@ -1,10 +1,10 @@
-import type { PublishedChange, Reeve, TaskChange, TaskId } from '@reeve/sdk';
-import { taskIdOf } from '@reeve/sdk/requests';
-import { formatValue } from '@reeve/tasks/value-text';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { describeProgress, describeState, describeStatus, paintState } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
+import type { PublishedChange, Reeve, TaskChange, TaskId } from '@reeve/sdk';
+import { taskIdOf } from '@reeve/sdk/requests';
+import { formatValue } from '@reeve/tasks/value-text';
 
 export async function watchTasks(context: Context, ids: readonly string[]): Promise<ExitCode> {
   const { output, signal } = context;

@@ -1,22 +1,22 @@
-import type { RetryFlags, RetryResult, StepSummary, WorkflowReport } from '@reeve/sdk';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { defined } from '../../input/defined.ts';
 import { formatElapsed } from '@reeve/command/input/duration';
 import { readPayload } from '@reeve/command/input/json-input';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import { describeState, paintState, withThousands } from '@reeve/command/output/format';
+import type { Output } from '@reeve/command/output/output';
+import { type Column, renderTable } from '@reeve/command/output/table';
+import type { RetryFlags, RetryResult, StepSummary, WorkflowReport } from '@reeve/sdk';
+import { defined } from '../../input/defined.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import type { Retain } from '../../input/retain.ts';
 import { readUncheckedWorkflow, readWorkflow } from '../../input/workflow-file.ts';
-import { describeState, paintState, withThousands } from '@reeve/command/output/format';
-import type { Output } from '@reeve/command/output/output';
 import { formatRetryPlan } from '../../output/retry-plan.ts';
 import { describeWait } from '../../output/steps.ts';
-import { type Column, renderTable } from '@reeve/command/output/table';
-import { awaitTask } from '../tasks/await-task.ts';
-import { waitForElection } from '../tasks/election-wait.ts';
+import { awaitTask } from '../submit/await-task.ts';
+import { waitForElection } from '../submit/election-wait.ts';
+import { toSubmittedId } from '../submit/submitted-id.ts';
 import { pickRetryFlags } from '../tasks/retry-flags.ts';
-import { toSubmittedId } from '../tasks/submitted-id.ts';
 
 /** The parsed flags of `reeve workflows submit`. */
 export interface RawSubmitWorkflow {

@@ -1,9 +1,9 @@
-import type { Command } from 'commander';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { deadlineDuration, duration } from '@reeve/command/input/duration';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
+import { withSettings } from '@reeve/command/settings';
+import type { Command } from 'commander';
 import { addTag } from '../../input/pairs.ts';
 import { retainOption } from '../../input/retain.ts';
-import { withSettings } from '@reeve/command/settings';
 import { type Act, examples } from '../action.ts';
 import { withRetryFlags } from '../tasks/retry-flags.ts';
 import type { RawRetryWorkflow, RawSubmitWorkflow } from './actions.ts';

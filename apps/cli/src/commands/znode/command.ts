@@ -1,9 +1,9 @@
-import { type Command, Option } from 'commander';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
-import { addAcl } from '../../input/access-list.ts';
 import { duration, sessionDuration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { nameArgument, nameOption } from '@reeve/command/name-kinds';
 import { withSettings } from '@reeve/command/settings';
+import { type Command, Option } from 'commander';
+import { addAcl } from '../../input/access-list.ts';
 import { CONFLICT_CHOICES } from '../../znodes/conflict-choice.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawGet, RawLs, RawTree } from './read.ts';

@@ -1,12 +1,12 @@
 import { codeOf } from '@reeve/base';
 import type { Client, Stat } from '@reeve/client';
-import { baseName, childPath } from '@reeve/wire';
 import { type Context, withClient } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { renderDetails } from '@reeve/command/output/details';
 import { count, formatTime } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import { baseName, childPath } from '@reeve/wire';
 import { ownerSession, statDetails } from '../../output/znode.ts';
 import { toDataText } from '../../znodes/data-text.ts';
 import { inOrder } from '../../znodes/in-order.ts';

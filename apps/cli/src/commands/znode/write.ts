@@ -1,12 +1,12 @@
 import { codeOf } from '@reeve/base';
 import { type Acl, type Client, type CreateMode, isFinal } from '@reeve/client';
-import { ensurePath, retrying } from '@reeve/recipes';
-import { parentPath } from '@reeve/wire';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { readBytes } from '../../input/bytes-input.ts';
 import { count } from '@reeve/command/output/format';
+import { ensurePath, retrying } from '@reeve/recipes';
+import { parentPath } from '@reeve/wire';
+import { readBytes } from '../../input/bytes-input.ts';
 import { runGated } from '../../processes/gated-command.ts';
 import { printRoleHint } from '../../role-hint.ts';
 import { inOrder } from '../../znodes/in-order.ts';

@@ -1,5 +1,5 @@
 import { options } from 'preact';
-import { escapeControls } from '../../data/terminal-text.ts';
+import { escapeControls } from './terminal-text.ts';
 
 /** Embeddings, overrides and isolates, which reorder the text after them. Direction marks are part of ordinary writing. */
 const DIRECTION_CONTROLS = /[\u202a-\u202e\u2066-\u2069]/g;

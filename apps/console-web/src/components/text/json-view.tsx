@@ -1,7 +1,7 @@
 import { formatValue, outlineValue, type ValueBranch } from '@reeve/tasks/value-text';
 import { useState } from 'preact/hooks';
-import { escapeControls } from '../../data/terminal-text.ts';
 import { countText, numberText } from './format.ts';
+import { escapeControls } from './terminal-text.ts';
 import { CopyButton } from './text.tsx';
 
 /** Objects and arrays start expanded down to this depth, unless they are long. */

@@ -2,8 +2,8 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { useNow } from '../../data/clock.ts';
 import { useStore } from '../../data/store.ts';
-import { parseTerminalText } from '../../data/terminal-text.ts';
 import { durationText, numberText, shortNumber, timeText, zone } from './format.ts';
+import { parseTerminalText } from './terminal-text.ts';
 
 /** Abbreviates a large number. The exact value is shown on hover and to screen readers. */
 export function Count({ of }: { readonly of: number }) {

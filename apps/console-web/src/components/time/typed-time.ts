@@ -2,8 +2,8 @@ import { isRelativeTime, parseTime, type Span } from '@reeve/console/moment';
 import type { Filter } from '../../data/address.ts';
 import { RequestError } from '../../data/api.ts';
 import { type Condition, toFilter } from '../../data/search-syntax.ts';
-import { TIME_NAMES } from '../../data/time-names.ts';
 import { zone } from '../text/format.ts';
+import { TIME_NAMES } from './time-names.ts';
 
 /** Parses a typed time in the page's time zone. @throws RequestError */
 export function parseTypedTime(text: string): Span {

@@ -1,8 +1,8 @@
 import { STORED_FORMS } from '@reeve/base/values';
 import type { TaskRequest } from '@reeve/sdk';
 import { buildWorkflowReport, getSession } from '@reeve/sdk/following';
-import { omitOptions } from '@reeve/sdk-core/options/task-options';
 import { checkedCorrection, checkedWorkflow } from '@reeve/sdk/requests';
+import { omitOptions } from '@reeve/sdk-core/options/task-options';
 import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';

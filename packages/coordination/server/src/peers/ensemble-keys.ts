@@ -1,5 +1,5 @@
 import { ZAB_DEFAULTS } from '@reeve/zab';
-import { choice, integer, type KeyValue, key, oneOf, text, trueOrFalse } from '../key-spec.ts';
+import { choice, integer, type KeyValue, key, oneOf, text, trueOrFalse } from '../config/key-spec.ts';
 import { HANDSHAKE_DEFAULTS, type StoreConfig } from '../security/security-config.ts';
 import { type StoreValues, securityKeys, storeConfig, versionRange } from '../security/security-keys.ts';
 import type { EnsembleConfig, PeerTlsConfig } from './ensemble-config.ts';

@@ -1,4 +1,4 @@
-import type { ConfigProblem } from '../config-error.ts';
+import type { ConfigProblem } from '../config/config-error.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import { type EnsembleValues, ensembleKeys, ensembleRules } from './ensemble-keys.ts';
 import { type MemberAddress, parseMemberAddress } from './member-address.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeText, messageOf } from '@reeve/base';
 import type { EnsembleMember } from '@reeve/zab';
-import type { ConfigProblem } from '../config-error.ts';
+import type { ConfigProblem } from '../config/config-error.ts';
 import { formatMemberAddress, type MemberAddress, parseMemberAddress } from './member-address.ts';
 
 export interface ConfigLine {

@@ -1,6 +1,6 @@
 import { formatMebibytes, type Logger } from '@reeve/base';
 import type { Replica, ReplicaEvent } from '@reeve/replica';
-import type { CoordinatorConfig } from '../config.ts';
+import type { CoordinatorConfig } from '../config/config.ts';
 import { type PressureLevel, toCapacityBytes, toDiskUsage, toHeapUsage, toLevel, toReserveBytes } from './capacity.ts';
 import { findSmallestLimit, type Machine, type MemoryLimit } from './machine.ts';
 

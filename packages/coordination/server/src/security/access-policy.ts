@@ -1,6 +1,6 @@
 import { CodedError, isLoopback } from '@reeve/base';
 import { KNOWN_PASSWORD } from '@reeve/replica';
-import type { CoordinatorConfig } from '../config.ts';
+import type { CoordinatorConfig } from '../config/config.ts';
 import type { EnsembleConfig } from '../peers/ensemble-config.ts';
 import { parseMemberAddress } from '../peers/member-address.ts';
 

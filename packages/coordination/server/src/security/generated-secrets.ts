@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { ignoreCodes, messageOf, silent } from '@reeve/base';
 import { StorageError } from '@reeve/storage';
 import { formatOwnerFile, OWNER_FILE, parseOwnerFile } from '@reeve/wire';
-import type { CoordinatorConfig } from '../config.ts';
+import type { CoordinatorConfig } from '../config/config.ts';
 import { readEnsembleSecret } from '../peers/ensemble-secret.ts';
 import { SecurityError } from './security-error.ts';
 

@@ -1,5 +1,15 @@
-import type { ConfigProblem } from '../config-error.ts';
-import { anything, integer, type KeyValue, key, list, oneOf, ownAddress, text, trueOrFalse } from '../key-spec.ts';
+import type { ConfigProblem } from '../config/config-error.ts';
+import {
+  anything,
+  integer,
+  type KeyValue,
+  key,
+  list,
+  oneOf,
+  ownAddress,
+  text,
+  trueOrFalse,
+} from '../config/key-spec.ts';
 import { cipherName } from './cipher-names.ts';
 import {
   HANDSHAKE_DEFAULTS,

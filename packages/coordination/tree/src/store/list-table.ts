@@ -1,4 +1,4 @@
-import type { AccessList } from '../access-list.ts';
+import type { AccessList } from '../access/access-list.ts';
 
 /** A reference-counted table that numbers the ACLs in use. */
 export class ListTable {

@@ -1,4 +1,4 @@
-import type { AccessList } from '../access-list.ts';
+import type { AccessList } from '../access/access-list.ts';
 import { type ByteRange, DICTIONARY_BYTES, Dictionary } from './dictionary.ts';
 
 /** Shorter values have little to gain, and longer ones would crowd the others out of a dictionary. */

@@ -1,5 +1,5 @@
 import type { Octets, SessionId, Span, Writer } from '@reeve/wire';
-import type { AccessList } from '../access-list.ts';
+import type { AccessList } from '../access/access-list.ts';
 import { beginName, lifetimeAt, nameLengthAt, nameSize, nameStartAt } from './block-name.ts';
 import { type ByteRange, copyBytes } from './dictionary.ts';
 import { mixBytes } from './hashing.ts';

@@ -1,6 +1,6 @@
-import type { Journal } from './journal.ts';
 import { DurableClient, type DurableClientOptions } from './durable-client.ts';
 import type { DurableAnswer, DurableRequest } from './durable-messages.ts';
+import type { Journal } from './journal.ts';
 
 export interface DurableChannelOptions extends Pick<DurableClientOptions, 'onSuspend'> {
   /** `call` numbers the requests of the attempt. */

@@ -2,17 +2,9 @@ import { CodedError } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { quoteValue } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry, RunningStep, StepWait, WaitTerms, WakeConditions } from '@reeve/tasks';
-import type {
-  CleanUpStep,
-  Journal,
-  JournalAuthor,
-  LoadedJournal,
-  Permit,
-  Permits,
-  WaitConditions,
-} from './journal.ts';
-import { misuse } from './misuse-error.ts';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from './durable-messages.ts';
+import type { CleanUpStep, Journal, JournalAuthor, LoadedJournal, Permit, Permits, WaitConditions } from './journal.ts';
+import { misuse } from './misuse-error.ts';
 import { SlowSteps } from './slow-steps.ts';
 
 export interface DurableClientOptions {

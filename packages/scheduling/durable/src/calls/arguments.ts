@@ -1,6 +1,7 @@
 /** Validates the arguments of a durable handler's calls, which may come from JavaScript. */
 
 import { types } from 'node:util';
+import { type MisuseError, misuse } from '@reeve/attempts/journal/misuse-error';
 import {
   findDurationAdvice,
   findTimeAdvice,
@@ -29,9 +30,8 @@ import {
   WAIT_MS_MAX,
 } from '@reeve/tasks/journal';
 import { RETRIES_MAX } from '@reeve/tasks/task';
-import type { WaitRequest } from './durable-waits.ts';
 import { parseMeasured } from '../journal/entry-size.ts';
-import { type MisuseError, misuse } from '@reeve/attempts/journal/misuse-error';
+import type { WaitRequest } from './durable-waits.ts';
 
 const NAME_CHARACTERS_MAX = 200;
 const STEP_OPTIONS = [

@@ -1,6 +1,6 @@
-import type { Emitted, StepContext } from '@reeve/sdk-core/handlers';
 import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import { type EmitArguments, takeTaskEmit } from '@reeve/attempts/handler/task-emit';
+import type { Emitted, StepContext } from '@reeve/sdk-core/handlers';
 
 type Step = (name: string, run: (step: StepContext) => Promise<Emitted>) => Promise<unknown>;
 

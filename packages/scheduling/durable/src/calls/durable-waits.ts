@@ -1,13 +1,13 @@
 import { once } from 'node:events';
+import type { LazySignal } from '@reeve/attempts/attempt/lazy-abort';
+import type { Journal } from '@reeve/attempts/journal/journal';
 import { onAbort } from '@reeve/base/signals';
 import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import { isOpenWait, toClosed } from '@reeve/tasks/waits';
-import type { LazySignal } from '@reeve/attempts/attempt/lazy-abort';
-import type { Journal } from '@reeve/attempts/journal/journal';
-import type { JournalEntries } from '../journal/journal-entries.ts';
 import type { OutcomeOrder, Turn } from '../engine/outcome-order.ts';
-import { type Interest, type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
 import type { Suspender, Wait } from '../engine/suspender.ts';
+import type { JournalEntries } from '../journal/journal-entries.ts';
+import { type Interest, type Listener, SignalListeners, type Terms } from './signal-listeners.ts';
 
 export { isInterrupted } from '@reeve/tasks/journal';
 

@@ -1,10 +1,10 @@
+import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { COMMITS_ENTRY, listCommits } from '@reeve/run-log';
 import { JOURNAL_ENTRIES_MAX } from '@reeve/tasks/journal';
-import type { Call } from './call.ts';
-import { JournalTable } from '../journal/journal-table.ts';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
+import type { DurablePass } from '../engine/durable-pass.ts';
 import { UNNUMBERED } from '../engine/outcome-order.ts';
-import type { DurablePass } from '../engine/replay.ts';
+import { JournalTable } from '../journal/journal-table.ts';
+import type { Call } from './call.ts';
 
 const CLOCK_READS_MAX = 10_000;
 

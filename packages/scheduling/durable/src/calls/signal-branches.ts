@@ -1,7 +1,7 @@
-import { quoteValue } from '@reeve/sdk-core/in-handler';
-import type { DurableWaits } from './durable-waits.ts';
 import { type MisuseError, misuse } from '@reeve/attempts/journal/misuse-error';
+import { quoteValue } from '@reeve/sdk-core/in-handler';
 import type { OutcomeOrder } from '../engine/outcome-order.ts';
+import type { DurableWaits } from './durable-waits.ts';
 
 /** A signal without `wait`, and the wait that has taken it. */
 interface Taken {

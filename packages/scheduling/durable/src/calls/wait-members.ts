@@ -1,12 +1,12 @@
+import type { CallPromise } from '@reeve/attempts/journal/call-promise';
 import type { ValueCodec } from '@reeve/base/values';
 import type { SignalWaitOptions } from '@reeve/sdk-core/handlers';
 import { quoteValue } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
+import type { DurablePass } from '../engine/durable-pass.ts';
 import { checkName, toSignalRequest, toSleepRequest, toSleepUntilRequest } from './arguments.ts';
 import type { Call } from './call.ts';
-import type { CallPromise } from '@reeve/attempts/journal/call-promise';
 import { isDiscardedWait, type WaitRequest } from './durable-waits.ts';
-import type { DurablePass } from '../engine/replay.ts';
 import { RACE_ADVICE } from './signal-branches.ts';
 
 interface Wait<T> {

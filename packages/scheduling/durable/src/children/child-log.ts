@@ -2,8 +2,8 @@ import { type ChildMark, ChildMarks, toChildRef } from '@reeve/run-log';
 import type { JournalEntry } from '@reeve/tasks';
 import { toChildEntryName } from '@reeve/tasks/journal';
 import type { Call } from '../calls/call.ts';
+import type { DurablePass } from '../engine/durable-pass.ts';
 import { JournalTable } from '../journal/journal-table.ts';
-import type { DurablePass } from '../engine/replay.ts';
 
 /** The records of one submit. */
 interface SubmitRecord {

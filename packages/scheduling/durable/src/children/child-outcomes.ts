@@ -1,8 +1,13 @@
+import { misuse } from '@reeve/attempts/journal/misuse-error';
+import { toHash } from '@reeve/attempts/journal/short-hash';
 import { measureJson } from '@reeve/base';
 import { FAILURE_PREFIX } from '@reeve/run-log';
 import { findUnusableKey, ReeveError, type ReeveFacts } from '@reeve/sdk-core/in-handler';
 import type { Call } from '../calls/call.ts';
 import { dropOnError } from '../calls/durable-waits.ts';
+import type { DurablePass } from '../engine/durable-pass.ts';
+import { type Turn, UNNUMBERED } from '../engine/outcome-order.ts';
+import { JournalTable } from '../journal/journal-table.ts';
 import {
   type ChildSummary,
   type FailureSummary,
@@ -11,11 +16,6 @@ import {
   SUMMARIES_MAX,
   summarizeRefusal,
 } from './failure-summaries.ts';
-import { JournalTable } from '../journal/journal-table.ts';
-import { toHash } from '@reeve/attempts/journal/short-hash';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
-import { type Turn, UNNUMBERED } from '../engine/outcome-order.ts';
-import type { DurablePass } from '../engine/replay.ts';
 
 /** The outcome of a call about a child. */
 export interface Fetched<T> {

@@ -1,6 +1,6 @@
-import type { TaskId } from '@reeve/tasks';
 import type { ChildSubmitter } from '@reeve/attempts/handler/child-submitter';
-import type { DurablePass } from '../engine/replay.ts';
+import type { TaskId } from '@reeve/tasks';
+import type { DurablePass } from '../engine/durable-pass.ts';
 
 /**
  * How long a parent is idle before it asks whether it blocks its child. Most children that can start have finished by

@@ -1,3 +1,11 @@
+import { toFailure } from '@reeve/attempts/attempt/attempt-result';
+import { toTaskError } from '@reeve/attempts/attempt/task-error';
+import type { CallLimits } from '@reeve/attempts/handler/call-limits';
+import { CANCELLATION_NOTICE_MS } from '@reeve/attempts/handler/cancellation-notice';
+import type { Submission, SubmittedHandler } from '@reeve/attempts/handler/child-submitter';
+import { ChildTask } from '@reeve/attempts/handler/child-task';
+import { AttemptError } from '@reeve/attempts/handler/failed-attempt';
+import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { copyArgument, deferred, ignoreCodes } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { JOIN_PREFIX, JOINED_STATUS_PREFIX, listCommits, toRunKey } from '@reeve/run-log';
@@ -17,26 +25,18 @@ import {
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { findCanceller } from '@reeve/tasks/canceller';
 import { AWAITED_TASKS_MAX, toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
-import { toFailure } from '@reeve/attempts/attempt/attempt-result';
-import { toTaskError } from '@reeve/attempts/attempt/task-error';
-import type { CallLimits } from '@reeve/attempts/handler/call-limits';
-import { CANCELLATION_NOTICE_MS } from '@reeve/attempts/handler/cancellation-notice';
-import type { Submission, SubmittedHandler } from '@reeve/attempts/handler/child-submitter';
-import { ChildTask } from '@reeve/attempts/handler/child-task';
-import { AttemptError } from '@reeve/attempts/handler/failed-attempt';
 import { checkFlags } from '../calls/arguments.ts';
-import { mapFromBothEnds } from './both-ends.ts';
 import type { Call } from '../calls/call.ts';
+import type { DurablePass } from '../engine/durable-pass.ts';
+import { StepExecution } from '../steps/step-execution.ts';
+import { FailedUndos } from '../undo/failed-undos.ts';
+import { findChildId, type ParentPass, toUndoOptions, undoChild } from '../undo/undoable-child.ts';
+import { mapFromBothEnds } from './both-ends.ts';
 import { ChildLog } from './child-log.ts';
 import { ChildOutcomes, type Fetched, type KnownOutcome, type Placed } from './child-outcomes.ts';
 import { ChildWaits } from './child-waits.ts';
-import { FailedUndos } from '../undo/failed-undos.ts';
 import { restoreStatus, summarizeChild } from './failure-summaries.ts';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
-import type { DurablePass } from '../engine/replay.ts';
 import { settleItems } from './settle-items.ts';
-import { StepExecution } from '../steps/step-execution.ts';
-import { findChildId, type ParentPass, toUndoOptions, undoChild } from '../undo/undoable-child.ts';
 
 interface Parent extends ParentPass {
   readonly log: ChildLog;

@@ -1,13 +1,13 @@
+import type { LoadedJournal } from '@reeve/attempts/journal/journal';
+import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { CHANGE_PREFIX, classifyRecord, findRunEnd, listChildren, toChildRef } from '@reeve/run-log';
 import { quoteValue } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry } from '@reeve/tasks';
 import { JOURNAL_ENTRIES_MAX, PAYLOAD_ENTRY, toChildEntryName } from '@reeve/tasks/journal';
 import { checkName, isRetired } from '../calls/arguments.ts';
 import type { Call } from '../calls/call.ts';
-import type { LoadedJournal } from '@reeve/attempts/journal/journal';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
+import type { DurablePass } from './durable-pass.ts';
 import { type Turn, UNNUMBERED } from './outcome-order.ts';
-import type { DurablePass } from './replay.ts';
 
 export interface CodeChangesOptions {
   readonly pass: DurablePass;

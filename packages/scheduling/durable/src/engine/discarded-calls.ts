@@ -1,11 +1,11 @@
+import type { LazySignal } from '@reeve/attempts/attempt/lazy-abort';
+import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { findDiscardedWork } from '@reeve/run-log';
 import { describeStep } from '@reeve/tasks/journal';
-import type { LazySignal } from '@reeve/attempts/attempt/lazy-abort';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
 import type { OutcomeOrder } from './outcome-order.ts';
-import type { BarrierPass } from './replay-gate.ts';
+import type { BarrierPass } from './replay-barrier.ts';
 
 interface RetriedPass extends BarrierPass {
   readonly order: OutcomeOrder;

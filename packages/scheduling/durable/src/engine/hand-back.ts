@@ -1,7 +1,7 @@
+import type { Journal } from '@reeve/attempts/journal/journal';
 import { type Backoff, backoffMs } from '@reeve/base';
 import { describeMissingChange, parseUnreadable, type WakeConditions } from '@reeve/tasks';
 import { ORDER_PREFIX } from '@reeve/tasks/journal';
-import type { Journal } from '@reeve/attempts/journal/journal';
 import type { JournalEntries } from '../journal/journal-entries.ts';
 
 /** The journal entry that counts consecutive hand-backs, for the backoff. */

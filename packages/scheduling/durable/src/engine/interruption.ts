@@ -1,16 +1,16 @@
+import { abortError } from '@reeve/attempts/attempt/attempt-result';
+import { LazyAbort, type LazySignal } from '@reeve/attempts/attempt/lazy-abort';
+import type { AttemptHost } from '@reeve/attempts/handler/running-attempt';
 import { deferred } from '@reeve/base';
 import { ABORT_ENTRY, LIMIT_ENTRY } from '@reeve/run-log';
 import { ReeveError } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry, TaskError } from '@reeve/tasks';
 import { INTERRUPTION_ENTRY } from '@reeve/tasks/journal';
-import { abortError } from '@reeve/attempts/attempt/attempt-result';
-import { LazyAbort, type LazySignal } from '@reeve/attempts/attempt/lazy-abort';
-import type { AttemptHost } from '@reeve/attempts/handler/running-attempt';
 import type { Call } from '../calls/call.ts';
 import { ABORTED, toInterrupted } from '../calls/durable-waits.ts';
-import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
-import type { BarrierPass, ReplayBarrier } from './replay-gate.ts';
 import type { StepExecution } from '../steps/step-execution.ts';
+import { type OutcomeOrder, UNNUMBERED } from './outcome-order.ts';
+import type { BarrierPass, ReplayBarrier } from './replay-barrier.ts';
 
 /** The part of a `DurablePass` that its interruption uses. */
 interface InterruptedPass extends BarrierPass {

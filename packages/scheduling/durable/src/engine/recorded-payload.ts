@@ -1,12 +1,13 @@
 /* Gives a durable handler its payload. The journal records only that the schema has accepted it, never the output. */
+
+import { parseStablePayload } from '@reeve/attempts/handler/parse-payload';
+import type { Journal, LoadedJournal } from '@reeve/attempts/journal/journal';
+import { applyAcceptedParts } from '@reeve/attempts/values/refused-payload';
 import { copyArgument } from '@reeve/base';
 import type { Schema } from '@reeve/sdk-core/handlers';
 import { checkPayload } from '@reeve/sdk-core/in-handler';
 import type { RecordedPayload } from '@reeve/tasks';
 import { PAYLOAD_ENTRY, RUN_END_ENTRY } from '@reeve/tasks/journal';
-import { parseStablePayload } from '@reeve/attempts/handler/parse-payload';
-import type { Journal, LoadedJournal } from '@reeve/attempts/journal/journal';
-import { applyAcceptedParts } from '@reeve/attempts/values/refused-payload';
 
 const REFUSED =
   'The schema refuses the payload of a task that has begun. The task continues with the refused fields as they were submitted.';

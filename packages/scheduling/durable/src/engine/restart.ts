@@ -1,12 +1,12 @@
-import { copyArgument } from '@reeve/base';
-import type { ValueCodec } from '@reeve/base/values';
-import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { failed, serializeValue } from '@reeve/attempts/attempt/attempt-result';
 import { withCallLimits } from '@reeve/attempts/handler/call-limits';
 import { AttemptError } from '@reeve/attempts/handler/failed-attempt';
 import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import type { Journal } from '@reeve/attempts/journal/journal';
 import { MisuseError } from '@reeve/attempts/journal/misuse-error';
+import { copyArgument } from '@reeve/base';
+import type { ValueCodec } from '@reeve/base/values';
+import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 
 const NOT_RETURNED =
   'The handler called context.restart() and did not return its value. Write "return context.restart(payload)".';

@@ -1,7 +1,7 @@
+import type { Journal } from '@reeve/attempts/journal/journal';
 import { type Deferred, deferred } from '@reeve/base';
 import type { TaskId, WakeConditions } from '@reeve/tasks';
 import { AWAITED_TASKS_MAX, type StepWait } from '@reeve/tasks/journal';
-import type { Journal } from '@reeve/attempts/journal/journal';
 import { runThen } from './run-then.ts';
 
 /** How long an attempt stays on its worker when it only waits. A shorter wait is cheaper than a replay. */

@@ -1,8 +1,9 @@
 /** Converts errors between the JSON of an exchange and the objects that the engine inspects. */
+
+import { readErrorProperties, toErrorDetail } from '@reeve/attempts/attempt/task-error';
 import { isRecord, messageOf } from '@reeve/base';
 import { RetryAfter, StepFailedError } from '@reeve/sdk-core/handlers';
 import { ReeveError } from '@reeve/sdk-core/in-handler';
-import { readErrorProperties, toErrorDetail } from '@reeve/attempts/attempt/task-error';
 import type { CallError, FunctionEnd } from './exchange.ts';
 
 const DEPTH_MAX = 16;

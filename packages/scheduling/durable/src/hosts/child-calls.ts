@@ -1,9 +1,9 @@
+import { awaitCancellationNotice } from '@reeve/attempts/handler/cancellation-notice';
+import { takeTaskEmit } from '@reeve/attempts/handler/task-emit';
 import { STORED_FORMS } from '@reeve/base/values';
 import type { ChildAnswer, ChildPlacement, ChildRequest } from '@reeve/sdk-core/in-handler';
 import { encodePayload, ReeveError, unwrapResult } from '@reeve/sdk-core/in-handler';
 import { estimateJsonSize, parseTraceHeaders, type TaskStatus } from '@reeve/tasks';
-import { awaitCancellationNotice } from '@reeve/attempts/handler/cancellation-notice';
-import { takeTaskEmit } from '@reeve/attempts/handler/task-emit';
 import { toCallError } from './call-errors.ts';
 import type {
   Call,

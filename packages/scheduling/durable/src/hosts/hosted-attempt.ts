@@ -1,23 +1,23 @@
 import { createHash } from 'node:crypto';
+import { type AttemptResult, failed, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
+import { type AttemptRequests, type AttemptSpec, toRunMessage } from '@reeve/attempts/attempt/attempt-spec';
+import { serveRequest } from '@reeve/attempts/attempt/serve-request';
+import { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
+import { writeToWorkerLog } from '@reeve/attempts/handler/task-logger';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import { deferred, type Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { findMalformedTag, STORED_FORMS } from '@reeve/base/values';
 import { estimateJsonSize, toUnreadableChange } from '@reeve/tasks';
 import { REPLAY_BYTES_MAX } from '@reeve/tasks/journal';
-import { type AttemptResult, failed, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
-import { type AttemptRequests, type AttemptSpec, toRunMessage } from '@reeve/attempts/attempt/attempt-spec';
 import { createPace } from '../engine/durable-attempt.ts';
+import type { DurablePass } from '../engine/durable-pass.ts';
 import { handBack } from '../engine/hand-back.ts';
 import { JournalEntries } from '../journal/journal-entries.ts';
-import type { DurablePass } from '../engine/replay.ts';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
-import { runHandler } from './run-handler.ts';
-import { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
-import { writeToWorkerLog } from '@reeve/attempts/handler/task-logger';
-import { serveRequest } from '@reeve/attempts/attempt/serve-request';
 import type { ExchangeAnswer, ExchangeHost, ExchangeReport } from './exchange.ts';
 import { RemoteHandler } from './remote-handler.ts';
 import { toTryId } from './remote-tries.ts';
+import { runHandler } from './run-handler.ts';
 
 /** What one attempt may load and receive. */
 const ATTEMPT_BYTES_MAX = 2 * REPLAY_BYTES_MAX;

@@ -1,5 +1,5 @@
 import { onAbort } from '@reeve/base/signals';
-import type { DurablePass, Pace } from '../engine/replay.ts';
+import type { DurablePass, Pace } from '../engine/durable-pass.ts';
 
 /**
  * A local handler reacts to an outcome before it gets the next one. A remote one takes a poll, during which the loser of a race

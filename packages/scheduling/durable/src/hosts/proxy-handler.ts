@@ -1,10 +1,10 @@
+import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
+import { type MisuseError, misuse } from '@reeve/attempts/journal/misuse-error';
 import { type Deferred, deferred, unreachable } from '@reeve/base';
 import type { DurableHandlerContext, StepContext, UndoContext } from '@reeve/sdk-core/handlers';
 import type { TaskHandle } from '@reeve/sdk-core/in-handler';
 import { parseTraceHeaders } from '@reeve/tasks';
-import { type MisuseError, misuse } from '@reeve/attempts/journal/misuse-error';
 import type { StepTimeout } from '../steps/step-execution.ts';
-import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import { toCallError, unwrapEnd } from './call-errors.ts';
 import type { Call, CallAnswer, FunctionEnd, SubmitCall, TryRequest, Write } from './exchange.ts';
 import { ProxyRaces } from './proxy-races.ts';

@@ -4,13 +4,13 @@ import { estimateJsonSize, type JournalEntry } from '@reeve/tasks';
 import { PAYLOAD_ENTRY, parseChildEntryName } from '@reeve/tasks/journal';
 import { RESERVED_PREFIX } from '../calls/arguments.ts';
 import type { ReplayHooks } from '../engine/durable-attempt.ts';
-import type { DurablePass, Pace } from '../engine/replay.ts';
+import type { DurablePass, Pace } from '../engine/durable-pass.ts';
 import { StepExecution } from '../steps/step-execution.ts';
-import type { HostedHandler } from './run-handler.ts';
 import { type CallAnswer, type ExchangeAnswer, type ExchangeReport, START_CALL } from './exchange.ts';
 import { HostedPace } from './hosted-pace.ts';
 import { ProxyHandler, type ProxyHandlerOptions } from './proxy-handler.ts';
 import { RemoteTries } from './remote-tries.ts';
+import type { HostedHandler } from './run-handler.ts';
 
 /** Larger outcomes are not sent ahead, and cost a poll each. */
 const RECORDED_BYTES_MAX = 1024 * 1024;

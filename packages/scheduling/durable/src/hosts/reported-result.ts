@@ -1,8 +1,8 @@
+import { type AttemptResult, type Failure, reassignedResult, toDeferral } from '@reeve/attempts/attempt/attempt-result';
+import { clipTaskError } from '@reeve/attempts/attempt/task-error';
 import { messageOf } from '@reeve/base';
 import { RetryAfter } from '@reeve/sdk-core/handlers';
 import { DEFERRAL_MS_MAX } from '@reeve/tasks';
-import { type AttemptResult, type Failure, reassignedResult, toDeferral } from '@reeve/attempts/attempt/attempt-result';
-import { clipTaskError } from '@reeve/attempts/attempt/task-error';
 import type { FunctionEnd } from './exchange.ts';
 
 /** How a plain handler has ended, as an HTTP worker reports it. */

@@ -1,8 +1,3 @@
-import { messageOf } from '@reeve/base';
-import type { FailedAttempt, Handler, Middleware } from '@reeve/sdk-core/handlers';
-import { findBatching, isDurable } from '@reeve/sdk-core/in-handler';
-import { startAttempt, tracing } from '@reeve/sdk-core/submit/tracing';
-import { FALLBACK_HANDLER } from '@reeve/tasks/task';
 import {
   type AttemptResult,
   failed,
@@ -10,13 +5,18 @@ import {
   toHandlerFailure,
   unknownHandlerFailure,
 } from '@reeve/attempts/attempt/attempt-result';
-import type { ReplayHooks } from '../engine/durable-attempt.ts';
 import { BundleCall } from '@reeve/attempts/handler/bundle-call';
 import { AttemptError } from '@reeve/attempts/handler/failed-attempt';
 import { runMiddleware } from '@reeve/attempts/handler/middleware';
 import { parsePayload, resolvePlainPayload } from '@reeve/attempts/handler/parse-payload';
 import { parseResult } from '@reeve/attempts/handler/parse-result';
 import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
+import { messageOf } from '@reeve/base';
+import type { FailedAttempt, Handler, Middleware } from '@reeve/sdk-core/handlers';
+import { findBatching, isDurable } from '@reeve/sdk-core/in-handler';
+import { startAttempt, tracing } from '@reeve/sdk-core/submit/tracing';
+import { FALLBACK_HANDLER } from '@reeve/tasks/task';
+import type { ReplayHooks } from '../engine/durable-attempt.ts';
 
 /** A handler together with the parts of its worker definition that apply to each attempt. */
 export interface HostedHandler extends Handler {

@@ -1,7 +1,7 @@
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { CodedError, type Logger } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import type { FailedAttempt, Handler, WorkerDefinition } from '@reeve/sdk-core/handlers';
-import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import type { HostedHandler } from './run-handler.ts';
 
 /** Shorter than the time that a worker allows for a runner process to start, so that the error names the hook. */

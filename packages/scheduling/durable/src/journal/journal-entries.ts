@@ -1,3 +1,5 @@
+import type { Journal } from '@reeve/attempts/journal/journal';
+import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { quoteValue } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry, WaitTerms } from '@reeve/tasks';
 import {
@@ -11,8 +13,6 @@ import {
 } from '@reeve/tasks/journal';
 import { VALUE_BYTES_MAX } from '@reeve/tasks/task';
 import { measureEntry } from './entry-size.ts';
-import type { Journal } from '@reeve/attempts/journal/journal';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
 
 const SIZE_ADVICE = 'Store large data elsewhere, and return a reference to it.';
 

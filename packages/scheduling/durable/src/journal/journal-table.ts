@@ -1,5 +1,5 @@
-import { readTable, TABLES, type Table } from '@reeve/run-log';
 import type { Journal } from '@reeve/attempts/journal/journal';
+import { readTable, TABLES, type Table } from '@reeve/run-log';
 import type { JournalEntries } from './journal-entries.ts';
 
 /** A page is rewritten until it has this many values. */
@@ -61,4 +61,3 @@ export class JournalTable<Value> {
     await this.#entries.record({ name, kind: 'step', state: 'succeeded', value, startedAt: now, finishedAt: now });
   }
 }
-

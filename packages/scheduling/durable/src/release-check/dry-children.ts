@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { toHash } from '@reeve/attempts/journal/short-hash';
 import { toPlainJson } from '@reeve/base/values';
 import { childId } from '@reeve/sdk-core/children/child-id';
 import type { ChildActivity, ChildAnswer, ChildRequest, TaskReport } from '@reeve/sdk-core/in-handler';
 import { isWorkflow, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { toHash } from '@reeve/attempts/journal/short-hash';
 import type { CheckedJournal, CheckedLink, ChildState, ReadChild } from './checked-task.ts';
 import type { ChangedChild, NewCall } from './judge-replay.ts';
 

@@ -1,8 +1,8 @@
+import { decryptEntry } from '@reeve/attempts/values/decrypt-inputs';
+import { JournalValues } from '@reeve/attempts/values/journal-values';
 import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import type { BlobClient } from '@reeve/task-store';
 import { findEntryBlob, findPayloadBlob, withInput } from '@reeve/tasks';
-import { decryptEntry } from '@reeve/attempts/values/decrypt-inputs';
-import { JournalValues } from '@reeve/attempts/values/journal-values';
 import type { CheckedTask } from './checked-task.ts';
 
 interface ValueSources {

@@ -1,14 +1,15 @@
 /* Lets a dry run use a handler in another process. The two exchange what an HTTP worker and its console would. */
+
+import { failed } from '@reeve/attempts/attempt/attempt-result';
+import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import { STORED_FORMS } from '@reeve/base/values';
 import { handler } from '@reeve/sdk-core/handlers';
 import type { ChildPlacement } from '@reeve/sdk-core/in-handler';
-import { failed } from '@reeve/attempts/attempt/attempt-result';
-import type { HostedHandler } from '../hosts/run-handler.ts';
-import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import { ChildCalls } from '../hosts/child-calls.ts';
 import type { ExchangeAnswer, ExchangeReport } from '../hosts/exchange.ts';
 import { RemoteHandler } from '../hosts/remote-handler.ts';
 import { parseReportedResult, type ReportedResult } from '../hosts/reported-result.ts';
+import type { HostedHandler } from '../hosts/run-handler.ts';
 import type { DryHost, RemoteCode } from './dry-run.ts';
 
 type ToCode = { readonly task: object } | { readonly answer: ExchangeAnswer };

@@ -1,9 +1,9 @@
+import type { RunMessage } from '@reeve/attempts/attempt/messages';
 import { messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { decodeValue } from '@reeve/base/values';
 import { checkPayload, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { applyHandlerDefaults, FALLBACK_HANDLER, retriesLeft, type TaskSpec } from '@reeve/tasks';
-import type { RunMessage } from '@reeve/attempts/attempt/messages';
 import type { HostedHandler } from '../hosts/run-handler.ts';
 import type { CheckedJournal, CheckedTask, ReadChild } from './checked-task.ts';
 import { DryRun } from './dry-run.ts';

@@ -1,7 +1,7 @@
-import { measureJson } from '@reeve/base';
-import type { FailedTry, JournalEntry } from '@reeve/tasks';
 import { clipJsonText, copyErrorFields } from '@reeve/attempts/attempt/error-fields';
 import { toErrorDetail } from '@reeve/attempts/attempt/task-error';
+import { measureJson } from '@reeve/base';
+import type { FailedTry, JournalEntry } from '@reeve/tasks';
 
 const TRIES_MAX = 25;
 const STEP_BYTES_MAX = 24 * 1024;

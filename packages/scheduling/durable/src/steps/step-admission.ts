@@ -1,8 +1,8 @@
+import type { Journal, Permit } from '@reeve/attempts/journal/journal';
 import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { Guard } from '@reeve/tasks';
 import type { StepLimits, StepWait } from '@reeve/tasks/journal';
-import type { Journal, Permit } from '@reeve/attempts/journal/journal';
 import type { Suspender } from '../engine/suspender.ts';
 
 /** A step that has waited this long lends its task's slot to other tasks, as a long sleep does. */

@@ -1,10 +1,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { deferred } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
-import type { TaskError } from '@reeve/tasks';
 import { toAbortReason } from '@reeve/attempts/attempt/attempt-result';
 import { LazyAbort } from '@reeve/attempts/attempt/lazy-abort';
 import { OutputTail } from '@reeve/attempts/attempt/output-tail';
+import { deferred } from '@reeve/base';
+import { setTimeout } from '@reeve/base/timers';
+import type { TaskError } from '@reeve/tasks';
 import { TRY_LOG_BYTES_MAX } from './step-logs.ts';
 
 /** How the function of a step ended. */

@@ -1,6 +1,6 @@
+import type { OutputTail } from '@reeve/attempts/attempt/output-tail';
 import { measureJson } from '@reeve/base';
 import type { JournalEntry } from '@reeve/tasks';
-import type { OutputTail } from '@reeve/attempts/attempt/output-tail';
 
 /** The most output that one try keeps, as JSON. */
 export const TRY_LOG_BYTES_MAX = 2_048;

@@ -1,6 +1,6 @@
 import { type FailedUndo, findFailedUndo, toFailedUndoName } from '@reeve/run-log';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { DurablePass } from '../engine/replay.ts';
+import type { DurablePass } from '../engine/durable-pass.ts';
 
 /**
  * One record is enough to mark the parent's error. Further ones matter only if that child is later retried with

@@ -2,12 +2,13 @@
  * An attempt that undoes the steps of a task. Its first pass replays the handler without effects, only to get the `undo`
  * functions. Its second pass runs each of them as a step.
  */
+
+import type { Journal } from '@reeve/attempts/journal/journal';
 import { listEntriesToUndo, toRunKey } from '@reeve/run-log';
 import type { JournalEntry } from '@reeve/tasks';
 import { parseChildEntryName, parseUndoName } from '@reeve/tasks/journal';
-import type { Journal } from '@reeve/attempts/journal/journal';
+import type { DurablePassOptions, PassEnd } from '../engine/durable-pass.ts';
 import { JournalEntries } from '../journal/journal-entries.ts';
-import type { DurablePassOptions, PassEnd } from '../engine/replay.ts';
 import { findChildId, type ParentPass, recordNoUndo, undoChild } from './undoable-child.ts';
 
 const UNREACHED = 'a replay of the handler did not reach it with its "undo" option';

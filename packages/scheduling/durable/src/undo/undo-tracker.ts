@@ -1,3 +1,4 @@
+import { type AttemptResult, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
 import {
   beginUndo,
   concernsUndo,
@@ -8,7 +9,6 @@ import {
 } from '@reeve/run-log';
 import type { JournalEntry } from '@reeve/tasks';
 import { isStepEntry } from '@reeve/tasks/journal';
-import { type AttemptResult, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
 
 interface AttemptEnd extends Pick<FinalFailure, 'isCancelled' | 'incompleteStep'> {
   /** Whether the result would end the task, by its retry policy. */

@@ -1,14 +1,15 @@
 /** The `undo` option of a submit. The child gets a journal entry, so that the rules for steps with an `undo` apply to it. */
+
+import type { ChildSubmitter, SubmittedHandler } from '@reeve/attempts/handler/child-submitter';
+import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { childId } from '@reeve/sdk-core/children/child-id';
 import type { LeftWork, StepTask } from '@reeve/sdk-core/children/child-tasks';
 import type { DurableChildOptions, StepOptions } from '@reeve/sdk-core/handlers';
 import { quoteValue } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { REWIND_ENTRY, toUndoName } from '@reeve/tasks/journal';
-import type { ChildSubmitter, SubmittedHandler } from '@reeve/attempts/handler/child-submitter';
+import type { DurablePass } from '../engine/durable-pass.ts';
 import type { DurableSteps, Undo } from '../steps/durable-steps.ts';
-import { misuse } from '@reeve/attempts/journal/misuse-error';
-import type { DurablePass } from '../engine/replay.ts';
 
 const SHARED = 'Another task may rely on that child, and a retry could not submit a new one.';
 const PARTIAL = 'A failure would leave the parts in place that have succeeded. Submit a child for each part instead.';

@@ -1,9 +1,10 @@
 /* What is encrypted in the records of an attempt. Codes, names and times stay readable, because masters decide with them. */
+
+import { abortError } from '@reeve/attempts/attempt/attempt-result';
 import { classifyRecord } from '@reeve/run-log';
 import type { NodeCipher } from '@reeve/sdk-core/encryption';
 import type { AttemptResult, ErrorDetail, FamilyEntry, JournalEntry, TaskError } from '@reeve/tasks';
 import { isStepEntry, PAYLOAD_ENTRY } from '@reeve/tasks/journal';
-import { abortError } from '@reeve/attempts/attempt/attempt-result';
 
 /** The record of a cancelled task names its canceller after these words. */
 const CANCELLED = abortError('cancelled').message;

@@ -2,14 +2,21 @@
  * The edge of encryption in a worker. Its executors and their processes see plaintext. Its session sees only ciphertext,
  * exactly as the session does that a console holds for an HTTP worker.
  */
-import { messageOf } from '@reeve/base';
-import { decryptRecord, findUnusableKey, type Keys, type NodeCipher, type NodeKeyring } from '@reeve/sdk-core/encryption';
-import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk-core/in-handler';
-import type { FamilyRecord, JournalEntry, StreamWrite, TaskId } from '@reeve/tasks';
-import { toEncryptedValue } from '@reeve/tasks/encrypted';
+
 import type { AttemptRequests } from '@reeve/attempts/attempt/attempt-spec';
 import type { DurableAnswer, DurableRequest, LoadAnswer } from '@reeve/attempts/journal/durable-messages';
 import { decryptEntry } from '@reeve/attempts/values/decrypt-inputs';
+import { messageOf } from '@reeve/base';
+import {
+  decryptRecord,
+  findUnusableKey,
+  type Keys,
+  type NodeCipher,
+  type NodeKeyring,
+} from '@reeve/sdk-core/encryption';
+import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk-core/in-handler';
+import type { FamilyRecord, JournalEntry, StreamWrite, TaskId } from '@reeve/tasks';
+import { toEncryptedValue } from '@reeve/tasks/encrypted';
 import { encryptEntry, encryptError, encryptFamilyEntry } from './encrypt-records.ts';
 
 /** The requests whose answers may have the values or errors of another task. */

@@ -1,18 +1,18 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { deferred, type Logger } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
-import { RECORD_BYTES_MAX, SerializedValue, type TaskError } from '@reeve/tasks';
 import { type AttemptResult, serializeValue, toFailure } from '@reeve/attempts/attempt/attempt-result';
 import { type AttemptSpec, toRunMessage } from '@reeve/attempts/attempt/attempt-spec';
 import type { AbortReason } from '@reeve/attempts/attempt/messages';
+import { serveRequest } from '@reeve/attempts/attempt/serve-request';
 import { trackCurrentAttempt } from '@reeve/attempts/handler/current-attempt';
-import { type HostedHandler, runHandler } from '@reeve/durable/hosts/run-handler';
-import { collectRunOptions } from '@reeve/durable/hosts/run-options';
 import { type AbandonedStep, handlerNames, RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import { StallWatch } from '@reeve/attempts/handler/stall-watch';
 import { writeToWorkerLog } from '@reeve/attempts/handler/task-logger';
+import { deferred, type Logger } from '@reeve/base';
+import { setTimeout } from '@reeve/base/timers';
+import { type HostedHandler, runHandler } from '@reeve/durable/hosts/run-handler';
+import { collectRunOptions } from '@reeve/durable/hosts/run-options';
+import { RECORD_BYTES_MAX, SerializedValue, type TaskError } from '@reeve/tasks';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
-import { serveRequest } from '@reeve/attempts/attempt/serve-request';
 
 export interface InProcessOptions {
   readonly handlers: ReadonlyMap<string, HostedHandler>;

@@ -1,4 +1,7 @@
+import { abortError } from '@reeve/attempts/attempt/attempt-result';
 import { CodedError, type Logger, messageOf, silent } from '@reeve/base';
+import { type HostedHandler, isThenable } from '@reeve/durable/hosts/run-handler';
+import { logHookFailure, WorkerHooks } from '@reeve/durable/hosts/worker-hooks';
 import {
   isNextServer,
   ReeveError,
@@ -16,9 +19,6 @@ import {
   type WorkerDefinition,
 } from '@reeve/sdk-core/handlers';
 import { warnOnce } from '@reeve/sdk-core/in-handler';
-import { abortError } from '@reeve/attempts/attempt/attempt-result';
-import { type HostedHandler, isThenable } from '@reeve/durable/hosts/run-handler';
-import { logHookFailure, WorkerHooks } from '@reeve/durable/hosts/worker-hooks';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';

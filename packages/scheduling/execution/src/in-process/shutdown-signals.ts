@@ -1,5 +1,5 @@
-import { findNextShutdown, type NextShutdown } from '@reeve/sdk-core/connecting';
 import { type AttemptResult, excuseAfterSignal } from '@reeve/attempts/attempt/attempt-result';
+import { findNextShutdown, type NextShutdown } from '@reeve/sdk-core/connecting';
 
 /** The workers that are draining after a signal. The process exits when the last one is done. */
 const draining = new Set<ShutdownSignals>();

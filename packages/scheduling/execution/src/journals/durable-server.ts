@@ -1,5 +1,11 @@
+import { LazyAbort } from '@reeve/attempts/attempt/lazy-abort';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
+import type { CleanUpStep, JournalAuthor, WaitConditions } from '@reeve/attempts/journal/journal';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
+import type { JournalValues } from '@reeve/attempts/values/journal-values';
 import { type Clock, codeOf, deferred, ignoreCodes, type Logger, messageOf, unreachable } from '@reeve/base';
 import { retry } from '@reeve/base/async';
+import { UndoTracker } from '@reeve/durable/undo/undo-tracker';
 import { isFinalBlobError, type JournalStore } from '@reeve/task-store';
 import {
   type Cancellation,
@@ -13,12 +19,6 @@ import {
   type TaskId,
   type WaitTerms,
 } from '@reeve/tasks';
-import { LazyAbort } from '@reeve/attempts/attempt/lazy-abort';
-import type { CleanUpStep, JournalAuthor, WaitConditions } from '@reeve/attempts/journal/journal';
-import { UndoTracker } from '@reeve/durable/undo/undo-tracker';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
-import type { JournalValues } from '@reeve/attempts/values/journal-values';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import { PermitServer, type PermitServerOptions } from './permit-server.ts';
 import type { WakeWaiter } from './wake-waiter.ts';
 

@@ -1,8 +1,8 @@
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { type Clock, codeOf, type Deferred, deferred, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import type { PermitEnd, PermitStore } from '@reeve/task-store';
 import type { Guard, StepWait, TaskId } from '@reeve/tasks';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { Lateness } from '../session/lateness.ts';
 
 export interface PermitRequestOptions {

@@ -1,5 +1,10 @@
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
+import type { StepGrant, StepHold, StepReport } from '@reeve/attempts/journal/journal';
+import { MisuseError } from '@reeve/attempts/journal/misuse-error';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { type Deferred, deferred } from '@reeve/base';
 import { retry } from '@reeve/base/async';
+import { toStepLimits } from '@reeve/durable/calls/arguments';
 import {
   DEFERRAL_MS_MAX,
   findNamedKeys,
@@ -10,11 +15,6 @@ import {
   toMarkPaths,
   toTrialId,
 } from '@reeve/tasks';
-import { toStepLimits } from '@reeve/durable/calls/arguments';
-import type { StepGrant, StepHold, StepReport } from '@reeve/attempts/journal/journal';
-import { MisuseError } from '@reeve/attempts/journal/misuse-error';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import { PermitRequest, type PermitRequestOptions } from './permit-request.ts';
 
 /** The most steps of a task that wait in line at once, and the most with the same keys. Others wait for a place. */

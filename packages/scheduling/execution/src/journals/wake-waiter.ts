@@ -1,4 +1,6 @@
 import { setMaxListeners } from 'node:events';
+import type { WaitConditions } from '@reeve/attempts/journal/journal';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { Clock } from '@reeve/base';
 import { deferred } from '@reeve/base';
 import { retry } from '@reeve/base/async';
@@ -6,8 +8,6 @@ import { sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { readCancellation, SignalStore } from '@reeve/task-store';
 import type { Layout, TaskId } from '@reeve/tasks';
-import type { WaitConditions } from '@reeve/attempts/journal/journal';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 
 /**
  * How often a task that stays on its worker rechecks a step's limits. The primary wakes only suspended tasks for that.

@@ -1,11 +1,16 @@
-import { setTimeout } from '@reeve/base/timers';
-import { DevicePool, type Devices, type Resources, type TaskId } from '@reeve/tasks';
-import { type AttemptResult, abortError, toFailure, unknownHandlerFailure } from '@reeve/attempts/attempt/attempt-result';
+import {
+  type AttemptResult,
+  abortError,
+  toFailure,
+  unknownHandlerFailure,
+} from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AbortReason } from '@reeve/attempts/attempt/messages';
 import { monotonicMs } from '@reeve/attempts/attempt/monotonic-clock';
-import type { RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 import type { WaitState } from '@reeve/attempts/handler/running-attempt';
+import { setTimeout } from '@reeve/base/timers';
+import type { RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
+import { DevicePool, type Devices, type Resources, type TaskId } from '@reeve/tasks';
 import { BundleAttempts, shareReports } from './bundle-attempts.ts';
 import type { Executor, ExecutorGroup, ExecutorHost, Supervisor } from './executor.ts';
 import { HandlerCatalog } from './handler-catalog.ts';

@@ -1,7 +1,7 @@
-import { SerializedValue } from '@reeve/tasks';
 import { type AttemptResult, abortError, toFailure } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AbortReason } from '@reeve/attempts/attempt/messages';
+import { SerializedValue } from '@reeve/tasks';
 
 /** Turns the attempts of a bundle into one, so that executors need not know bundles, and its result back into theirs. */
 export class BundleAttempts {

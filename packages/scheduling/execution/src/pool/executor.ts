@@ -1,8 +1,8 @@
 import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AbortReason } from '@reeve/attempts/attempt/messages';
-import type { RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 import type { WaitState } from '@reeve/attempts/handler/running-attempt';
+import type { RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 import type { HandlerCatalog } from './handler-catalog.ts';
 
 /**

@@ -1,4 +1,6 @@
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { messageOf } from '@reeve/base';
+import type { HandlerRunOptions, RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 import { buildSpec, toDeclaredOptions } from '@reeve/sdk/requests';
 import type { EventOffers } from '@reeve/task-store';
 import {
@@ -14,8 +16,6 @@ import {
   type SubscriptionOffer,
   type Work,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { HandlerRunOptions, RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
 
 type HandlerWork = Extract<Work, { readonly kind: 'handler' }>;
 

@@ -1,15 +1,15 @@
-import type { Logger } from '@reeve/base';
-import type { ChildAnswer, ChildPlacement, ChildRequest, EmitRequest } from '@reeve/sdk-core/in-handler';
-import { estimateJsonSize, type TaskId } from '@reeve/tasks';
 import { type AttemptResult, failed } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptRequests, AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { DeliveredTask, RemotePool } from './remote-pool.ts';
-import type { ChildService } from '../session/child-service.ts';
-import type { WorkerSession } from '../session/worker-session.ts';
+import type { Logger } from '@reeve/base';
 import { ChildCalls } from '@reeve/durable/hosts/child-calls';
 import type { ExchangeAnswer, ExchangeReport } from '@reeve/durable/hosts/exchange';
 import { HostedAttempt } from '@reeve/durable/hosts/hosted-attempt';
 import type { HostingBudget } from '@reeve/durable/hosts/hosting-budget';
+import type { ChildAnswer, ChildPlacement, ChildRequest, EmitRequest } from '@reeve/sdk-core/in-handler';
+import { estimateJsonSize, type TaskId } from '@reeve/tasks';
+import type { ChildService } from '../session/child-service.ts';
+import type { WorkerSession } from '../session/worker-session.ts';
+import type { DeliveredTask, RemotePool } from './remote-pool.ts';
 
 /** A response takes no further answers once it has this many bytes of them. The next poll gets the others. */
 const RESPONSE_BYTES_TARGET = 1024 * 1024;

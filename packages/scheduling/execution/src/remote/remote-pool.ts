@@ -1,5 +1,3 @@
-import { setTimeout } from '@reeve/base/timers';
-import type { TaskError } from '@reeve/tasks';
 import {
   type AttemptResult,
   abortError,
@@ -9,7 +7,9 @@ import {
 } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AbortReason } from '@reeve/attempts/attempt/messages';
+import { setTimeout } from '@reeve/base/timers';
 import type { RunOptionsByHandler } from '@reeve/durable/hosts/run-options';
+import type { TaskError } from '@reeve/tasks';
 import { HandlerCatalog } from '../pool/handler-catalog.ts';
 import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
 import { diffPoll, type FencesByTask } from './poll-diff.ts';

@@ -1,3 +1,4 @@
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { invariant } from '@reeve/base';
 import type { AssignedTask } from '@reeve/task-store';
 import { runNumber } from '@reeve/task-store';
@@ -22,7 +23,6 @@ import {
   type TaskId,
   type WorkerOrigin,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import type { EndedAttempt } from './log-completion.ts';
 import type { OutputRecorder } from './output-recorder.ts';

@@ -1,3 +1,6 @@
+import { abortError, toFailure } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import { decryptInputs } from '@reeve/attempts/values/decrypt-inputs';
 import { messageOf } from '@reeve/base';
 import type { NodeCipher } from '@reeve/sdk-core/encryption';
 import type { AssignedTask } from '@reeve/task-store';
@@ -11,9 +14,6 @@ import {
   type WorkerOrigin,
 } from '@reeve/tasks';
 import { hasWrongKey } from '@reeve/tasks/encrypted';
-import { abortError, toFailure } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import { decryptInputs } from '@reeve/attempts/values/decrypt-inputs';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, isWorkflow, toActiveAssignment, validateAssignment } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';

@@ -1,9 +1,9 @@
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination, Watch, WatchedEvent, Znode } from '@reeve/client';
 import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store';
 import type { Assignment, RecordResult, TaskId } from '@reeve/tasks';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { ActiveAssignment } from './active-assignment.ts';
 
 /** Events that arrive while this many reads are in flight join the next read. */

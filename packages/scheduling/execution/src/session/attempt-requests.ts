@@ -1,3 +1,7 @@
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { OutputPiece, SaveAnswer } from '@reeve/attempts/attempt/messages';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { isFinalBlobError, type WorkerStore } from '@reeve/task-store';
@@ -9,11 +13,7 @@ import {
   type StreamWrite,
   type TaskId,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { OutputPiece, SaveAnswer } from '@reeve/attempts/attempt/messages';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import type { StartAnswer } from '../pool/start-gate.ts';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { StreamWriter } from '../streams/stream-writer.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';

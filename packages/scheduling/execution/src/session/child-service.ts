@@ -1,8 +1,8 @@
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { onAbort } from '@reeve/base/signals';
 import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import { type Declarations, listInheritedPaths, type TaskError, type TaskId } from '@reeve/tasks';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 
 interface TrackedAttempt {
   readonly ended: AbortController;
@@ -91,7 +91,9 @@ export class ChildService {
 
   /** Loaded lazily: most handlers submit no tasks, and workers must start fast. */
   #open(): Promise<ChildTasks> {
-    this.#tasks ??= import('@reeve/sdk-core/children/child-tasks').then(({ ChildTasks }) => new ChildTasks(this.#options));
+    this.#tasks ??= import('@reeve/sdk-core/children/child-tasks').then(
+      ({ ChildTasks }) => new ChildTasks(this.#options),
+    );
     return this.#tasks;
   }
 }

@@ -1,8 +1,8 @@
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { AttemptIdentity, CompletionResult, WorkerStore } from '@reeve/task-store';
 import type { Completion, TaskId } from '@reeve/tasks';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 
 /** Completions that arrive while this many writes are in flight join the next write. */
 const WRITES_IN_FLIGHT_MAX = 3;

@@ -1,4 +1,8 @@
 import { setMaxListeners } from 'node:events';
+import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
+import { JournalValues } from '@reeve/attempts/values/journal-values';
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { type BlobClient, JournalStore, PermitStore, readCancellation } from '@reeve/task-store';
@@ -14,13 +18,9 @@ import {
   type Layout,
   type WakeConditions,
 } from '@reeve/tasks';
-import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import { DurableServer } from '../journals/durable-server.ts';
 import { WakeWaiter, type WakeWaiterOptions } from '../journals/wake-waiter.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
-import { JournalValues } from '@reeve/attempts/values/journal-values';
 import { type ActiveAssignment, isWorkflow, withCancellation } from './active-assignment.ts';
 import { Lateness } from './lateness.ts';
 import { prepareRestart } from './prepare-restart.ts';

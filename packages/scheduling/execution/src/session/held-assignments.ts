@@ -1,3 +1,5 @@
+import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AttemptIdentity, BlobWaits, CompletionResult } from '@reeve/task-store';
 import {
   type AttemptResult,
@@ -9,8 +11,6 @@ import {
   type TaskId,
   type WorkerOrigin,
 } from '@reeve/tasks';
-import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { StreamWriter } from '../streams/stream-writer.ts';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, toAttempt, toAttemptReport } from './active-assignment.ts';

@@ -1,6 +1,6 @@
+import { monotonicMs } from '@reeve/attempts/attempt/monotonic-clock';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
-import { monotonicMs } from '@reeve/attempts/attempt/monotonic-clock';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 import { computeLease, type Lease } from './lease.ts';
 

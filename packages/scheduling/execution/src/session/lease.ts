@@ -1,5 +1,5 @@
-import { type Coordination, monotonicClock } from '@reeve/client';
 import { monotonicMs } from '@reeve/attempts/attempt/monotonic-clock';
+import { type Coordination, monotonicClock } from '@reeve/client';
 
 /** The safety margin before the session can expire: this share of its timeout, up to this maximum. */
 const MARGIN_SHARE = 0.1;

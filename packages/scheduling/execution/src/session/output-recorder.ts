@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { type Attempt, LOG_BYTES_MAX, type ReplayPosition, type Resumed } from '@reeve/tasks';
 import type { OutputPiece } from '@reeve/attempts/attempt/messages';
 import { OutputTail } from '@reeve/attempts/attempt/output-tail';
+import { type Attempt, LOG_BYTES_MAX, type ReplayPosition, type Resumed } from '@reeve/tasks';
 
 /** Bounds the retry record. A workflow repeats any further lines when it resumes. */
 const HASHES_MAX = 2_000;

@@ -1,8 +1,8 @@
+import type { DurableAnswer } from '@reeve/attempts/journal/durable-messages';
 import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { addBucket, type BlobClient, isFinalBlobError } from '@reeve/task-store';
 import { type Layout, RESTART_INLINE_BYTES_MAX, type RestartRequest } from '@reeve/tasks';
-import type { DurableAnswer } from '@reeve/attempts/journal/durable-messages';
 import type { ActiveAssignment } from './active-assignment.ts';
 
 interface RestartServices {

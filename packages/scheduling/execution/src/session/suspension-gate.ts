@@ -1,3 +1,4 @@
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { retry } from '@reeve/base/async';
 import type { Coordination } from '@reeve/client';
 import { WaitChecker } from '@reeve/task-store';
@@ -10,7 +11,6 @@ import {
   toAncestorDeadlock,
   type WakeConditions,
 } from '@reeve/tasks';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 
 export interface SuspensionGateOptions {
   readonly client: Coordination;

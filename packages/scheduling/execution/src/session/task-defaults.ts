@@ -1,3 +1,4 @@
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AssignedTask } from '@reeve/task-store';
 import {
   applyHandlerDefaults,
@@ -8,7 +9,6 @@ import {
   type TaskError,
   toProtection,
 } from '@reeve/tasks';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 
 /** Gives an assigned task the default options of its handler, unless its submitter set them. */

@@ -1,12 +1,12 @@
+import { type AttemptResult, toFailure } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { type Backoff, type Logger, messageOf } from '@reeve/base';
 import { retry, TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import { sleep } from '@reeve/base/timers';
 import { BlobError, isFinalBlobError, toUnavailableError } from '@reeve/task-store';
 import { estimateJsonSize, type TaskError, type TaskId } from '@reeve/tasks';
-import { type AttemptResult, toFailure } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
 import { DELAY_MS_MAX, DownloadDelays } from './download-delays.ts';

@@ -1,10 +1,10 @@
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { type Clock, codeOf, ignoreCodes, type Logger, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { monotonicClock } from '@reeve/client';
 import type { EventOffers, WorkerStore } from '@reeve/task-store';
 import { coordinatorClock, type Declarations, type WorkerRecord } from '@reeve/tasks';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 
 /** A reading of the coordinators' clock that takes longer is repeated. */
 const CLOCK_LAG_MS_MAX = 100;

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { CodedError } from '@reeve/base';
 import { BlobClient, BlobWaits } from '@reeve/task-store';
 import { type AttemptResult, Layout, toWorkerOrigin, type WorkerOrigin, type WorkerRecord } from '@reeve/tasks';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { StreamWriter } from '../streams/stream-writer.ts';
 import { AttemptValues } from '../values/attempt-values.ts';
 import { AssignmentIntake } from './assignment-intake.ts';

@@ -1,9 +1,9 @@
+import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import { backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Coordination, MULTI_BYTES_TARGET, type TransactionPart } from '@reeve/client';
 import { addBucket, failedMultiPart, measureParts } from '@reeve/task-store';
 import { type Layout, STREAM_TAKEN, type StreamFailure, type StreamWrite } from '@reeve/tasks';
-import { retryBackoff } from '@reeve/attempts/retry-backoff';
 import type { ActiveAssignment } from '../session/active-assignment.ts';
 import { TaskStream } from './task-stream.ts';
 

@@ -1,3 +1,5 @@
+import { type AttemptResult, failed } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import { measureJson } from '@reeve/base';
 import { type BlobClient, isFinalBlobError, type TransferOptions } from '@reeve/task-store';
 import {
@@ -10,8 +12,6 @@ import {
   type TaskId,
   withInput,
 } from '@reeve/tasks';
-import { type AttemptResult, failed } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 
 /** Leaves room for the other fields of a status. */
 const RESULT_INLINE_MAX = RECORD_BYTES_MAX - 1024;

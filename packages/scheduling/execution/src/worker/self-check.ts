@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import { PoolError } from '../pool/pool-error.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 

@@ -1,5 +1,8 @@
 import { hostname } from 'node:os';
 import { isAbsolute, resolve } from 'node:path';
+import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
+import type { OutputPiece } from '@reeve/attempts/attempt/messages';
 import { CodedError, type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls, Coordination, SessionKey } from '@reeve/client';
 import { START_TIMEOUT_MS } from '@reeve/client/retry-start';
@@ -17,9 +20,6 @@ import {
   VALUE_BYTES_MAX,
   type WorkerLiveSettings,
 } from '@reeve/tasks';
-import type { AttemptResult } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { OutputPiece } from '@reeve/attempts/attempt/messages';
 import { findReleaseProblem, withReleaseVariable } from './worker-release.ts';
 
 /** An attempt whose result was recorded. */

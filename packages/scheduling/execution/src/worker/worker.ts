@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { AccessRules } from '@reeve/access';
+import { wasInterrupted } from '@reeve/attempts/attempt/attempt-result';
+import type { AttemptRequests } from '@reeve/attempts/attempt/attempt-spec';
 import { type Backoff, codeOf, deferred, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
@@ -13,8 +15,6 @@ import {
   WorkerStore,
 } from '@reeve/task-store';
 import { Layout, STREAM_TAKEN } from '@reeve/tasks';
-import { wasInterrupted } from '@reeve/attempts/attempt/attempt-result';
-import type { AttemptRequests } from '@reeve/attempts/attempt/attempt-spec';
 import { encryptResult } from '../encryption/encrypt-records.ts';
 import { encryptRequests } from '../encryption/encrypt-requests.ts';
 import type { AttemptPool } from '../pool/attempt-pool.ts';

@@ -1,3 +1,6 @@
+import { type AttemptResult, abortError, failed } from '@reeve/attempts/attempt/attempt-result';
+import type { SaveAnswer } from '@reeve/attempts/attempt/messages';
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { measureJson } from '@reeve/base';
 import type { BroadcastHosts, ChildRequest } from '@reeve/sdk-core/in-handler';
 import {
@@ -9,9 +12,6 @@ import {
   VALUE_BYTES_MAX,
 } from '@reeve/tasks';
 import { type FanOutRun, StepLinks, type TaskTemplate, taskKey } from '@reeve/workflows';
-import { type AttemptResult, abortError, failed } from '@reeve/attempts/attempt/attempt-result';
-import type { SaveAnswer } from '@reeve/attempts/attempt/messages';
-import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { fanOut } from './fan-out.ts';
 import { FanOutResults, type PartOutcome } from './fan-out-results.ts';
 import { type Absences, type HostWatchOptions, watchHosts } from './host-watch.ts';

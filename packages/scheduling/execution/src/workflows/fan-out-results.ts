@@ -1,6 +1,6 @@
+import { type AttemptResult, toFailure } from '@reeve/attempts/attempt/attempt-result';
 import { measureJson } from '@reeve/base';
 import type { Outcome, TaskError, TaskId } from '@reeve/tasks';
-import { type AttemptResult, toFailure } from '@reeve/attempts/attempt/attempt-result';
 
 /** How the task of one shard or host finished. */
 export interface PartOutcome {

@@ -1,6 +1,6 @@
-import type { BroadcastHosts } from '@reeve/sdk-core/in-handler';
 import type { Journal } from '@reeve/attempts/journal/journal';
 import type { Suspender } from '@reeve/durable/engine/suspender';
+import type { BroadcastHosts } from '@reeve/sdk-core/in-handler';
 
 const INTERVAL_MS_MIN = 1_000;
 const INTERVAL_MS_MAX = 300_000;

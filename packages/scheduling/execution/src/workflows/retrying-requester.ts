@@ -1,7 +1,7 @@
 import type { Backoff } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk-core/in-handler';
 import type { Suspender } from '@reeve/durable/engine/suspender';
+import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk-core/in-handler';
 
 /** Performs one request about a child task. Never rejects. */
 export type SendRequest = (request: ChildRequest) => Promise<ChildAnswer>;

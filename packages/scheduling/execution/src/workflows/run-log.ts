@@ -1,7 +1,7 @@
 import { withTimeout } from '@reeve/base/async';
+import type { Suspender } from '@reeve/durable/engine/suspender';
 import type { FamilyEntry, FamilyRecord, StepFailure, TaskId } from '@reeve/tasks';
 import { type Diagnostics, readKeyStep } from '@reeve/workflows';
-import type { Suspender } from '@reeve/durable/engine/suspender';
 import type { RetryingRequester } from './retrying-requester.ts';
 
 /** Why a step, or one of its items, has failed. */

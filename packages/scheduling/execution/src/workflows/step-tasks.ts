@@ -1,3 +1,4 @@
+import { CANCELLATION_NOTICE_MS } from '@reeve/attempts/handler/cancellation-notice';
 import { type Deferred, deferred, ignoreCodes } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import type { StepPlacement, StepTask } from '@reeve/sdk-core/children/child-tasks';
@@ -17,7 +18,6 @@ import {
   withOpenUndo,
 } from '@reeve/tasks';
 import { readKeyStep, type TaskTemplate } from '@reeve/workflows';
-import { CANCELLATION_NOTICE_MS } from '@reeve/attempts/handler/cancellation-notice';
 import type { IdleTasks } from './idle-tasks.ts';
 import type { QuotaPolicy, RetryingRequester } from './retrying-requester.ts';
 import type { RunLog } from './run-log.ts';

@@ -1,9 +1,9 @@
+import type { Journal } from '@reeve/attempts/journal/journal';
+import { DurableWaits, toInterrupted } from '@reeve/durable/calls/durable-waits';
+import type { Suspender } from '@reeve/durable/engine/suspender';
+import { JournalEntries } from '@reeve/durable/journal/journal-entries';
 import type { FamilyRecord, JournalEntry, TaskId } from '@reeve/tasks';
 import { hasPassed, listSignals, type StepName, type WaitStep, waitEntryName } from '@reeve/workflows';
-import { DurableWaits, toInterrupted } from '@reeve/durable/calls/durable-waits';
-import type { Journal } from '@reeve/attempts/journal/journal';
-import { JournalEntries } from '@reeve/durable/journal/journal-entries';
-import type { Suspender } from '@reeve/durable/engine/suspender';
 import type { RetryingRequester } from './retrying-requester.ts';
 
 export interface StepWaitsOptions {

@@ -1,3 +1,4 @@
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { type ChildLink, readSubmitRun, type TaskId, type TaskStatus } from '@reeve/tasks';
 import {
   buildTask,
@@ -18,7 +19,6 @@ import {
   type UndoPair,
   type Workflow,
 } from '@reeve/workflows';
-import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import { fanOut } from './fan-out.ts';
 import { failedToStart, type RunLog, type TaskFailure } from './run-log.ts';
 import { orUndefined } from './step-reuse.ts';

@@ -1,4 +1,8 @@
+import { type AttemptResult, abortError } from '@reeve/attempts/attempt/attempt-result';
+import { describeThrown } from '@reeve/attempts/attempt/task-error';
+import type { Journal } from '@reeve/attempts/journal/journal';
 import { formatNames, messageOf } from '@reeve/base';
+import type { Suspender } from '@reeve/durable/engine/suspender';
 import {
   classifyWork,
   type FamilyRecord,
@@ -44,10 +48,6 @@ import {
   type WorkflowRun,
   WorkflowState,
 } from '@reeve/workflows';
-import { type AttemptResult, abortError } from '@reeve/attempts/attempt/attempt-result';
-import { describeThrown } from '@reeve/attempts/attempt/task-error';
-import type { Journal } from '@reeve/attempts/journal/journal';
-import type { Suspender } from '@reeve/durable/engine/suspender';
 import { fanOut } from './fan-out.ts';
 import { IdleTasks } from './idle-tasks.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';

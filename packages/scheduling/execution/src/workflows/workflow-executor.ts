@@ -1,5 +1,3 @@
-import { messageOf } from '@reeve/base';
-import { type FamilyRecord, findFanOutKind, isWorkflow, type WakeConditions } from '@reeve/tasks';
 import {
   type AttemptResult,
   abortError,
@@ -12,9 +10,11 @@ import {
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 import type { AbortReason } from '@reeve/attempts/attempt/messages';
 import { describeThrown } from '@reeve/attempts/attempt/task-error';
-import { Suspender } from '@reeve/durable/engine/suspender';
-import { DurableClient } from '@reeve/attempts/journal/durable-client';
 import { clampFraction, toProgressNote } from '@reeve/attempts/handler/progress-reporter';
+import { DurableClient } from '@reeve/attempts/journal/durable-client';
+import { messageOf } from '@reeve/base';
+import { Suspender } from '@reeve/durable/engine/suspender';
+import { type FamilyRecord, findFanOutKind, isWorkflow, type WakeConditions } from '@reeve/tasks';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
 import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';

@@ -1,6 +1,6 @@
-import { isRecord } from '@reeve/base';
 import type { SaveAnswer } from '@reeve/attempts/attempt/messages';
 import type { Journal } from '@reeve/attempts/journal/journal';
+import { isRecord } from '@reeve/base';
 import type { Suspender } from '@reeve/durable/engine/suspender';
 
 export interface WorkflowTimerOptions {

@@ -1,4 +1,8 @@
 import { ignoreCodes } from '@reeve/base';
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { type Incomplete, toIncomplete } from '@reeve/sdk-core/history/history-client';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import { AuditLogStore, ConsoleMarks } from '@reeve/task-store/audit';
 import { HistoryLayout } from '@reeve/tasks';
 import {
@@ -13,10 +17,6 @@ import {
   toAuditedTask,
   toMatcher,
 } from '@reeve/tasks/audit';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { type Incomplete, toIncomplete } from '@reeve/sdk-core/history/history-client';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
 
 const GAPS_MAX = 100;
 

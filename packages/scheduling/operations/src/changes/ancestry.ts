@@ -1,8 +1,8 @@
 import { chunk } from '@reeve/base';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { TaskIdList } from '@reeve/task-index';
 import { readOutlines, toSpecResult } from '@reeve/task-store';
 import { decodeRetried, findValue, type TaskId, type TaskSpec } from '@reeve/tasks';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 
 const READ_MAX = 1_000;
 

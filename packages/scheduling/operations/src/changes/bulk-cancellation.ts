@@ -1,8 +1,8 @@
 import { chunk } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { existAll, findCleanUpTasks, readCancellation, TaskChangesStore } from '@reeve/task-store';
 import { type Canceller, findValue, type TaskId, type TaskSpec } from '@reeve/tasks';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
 /** The wait for cancelled tasks ends once none has finished for this long. */

@@ -1,6 +1,6 @@
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
 import { findValue, isLatestOnly, isSuperseded, type TaskId } from '@reeve/tasks';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 
 /** Returns those of the tasks that have `unique.latestOnly`, and whose key a later task has taken. */
 export function findSuperseded(

@@ -1,6 +1,6 @@
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { isQueuedAfter, readOutlines, toSpecResult } from '@reeve/task-store';
 import { findValue, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 
 export const TASKS_PER_READ = 200;
 

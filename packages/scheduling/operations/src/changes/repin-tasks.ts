@@ -1,10 +1,10 @@
-import { TaskChangesStore, TaskStore } from '@reeve/task-store';
-import { isReleaseName, RELEASE_LABEL, RELEASE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import { invalidArgument, quoteValue, requireBoolean } from '@reeve/sdk-core/submit/argument-checks';
+import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
+import { TaskChangesStore, TaskStore } from '@reeve/task-store';
+import { isReleaseName, RELEASE_LABEL, RELEASE_NAME_RULE, type TaskId } from '@reeve/tasks';
 
 const NAMED_MAX = 5;
 

@@ -1,8 +1,8 @@
 import { chunk } from '@reeve/base';
-import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
-import { decodeRetried, isDebounced, isSerialKey, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
+import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
+import { decodeRetried, isDebounced, isSerialKey, type TaskId, taskIdTime } from '@reeve/tasks';
 import { slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
 /** A task's place in the order of submits. */

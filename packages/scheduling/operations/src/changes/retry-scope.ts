@@ -1,7 +1,4 @@
 import { chunk, codeOf } from '@reeve/base';
-import { type IndexFilter, type LeftOutTask, TaskIdList, type TaskIndex } from '@reeve/task-index';
-import { hasBegun, OnceStore, RerunStore, readFamilyOutlines, type TaskLog } from '@reeve/task-store';
-import type { TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { unknownStartError } from '@reeve/sdk-core/families/retry-errors';
 import { parseRetryFlags } from '@reeve/sdk-core/families/retry-flags';
@@ -16,6 +13,9 @@ import {
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
+import { type IndexFilter, type LeftOutTask, TaskIdList, type TaskIndex } from '@reeve/task-index';
+import { hasBegun, OnceStore, RerunStore, readFamilyOutlines, type TaskLog } from '@reeve/task-store';
+import type { TaskId } from '@reeve/tasks';
 import { Ancestry } from './ancestry.ts';
 import { findSuperseded } from './find-superseded.ts';
 import { NameTally } from './name-tally.ts';

@@ -1,5 +1,5 @@
-import { type ChangeChoice, ChangeCount, type ChangeCounts, chosenBy, TaskIdList } from '@reeve/task-index';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { type ChangeChoice, ChangeCount, type ChangeCounts, chosenBy, TaskIdList } from '@reeve/task-index';
 import { type ArchivedMatches, addArchivedMatches, countArchivedMatches } from '../history/archived-index.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
 import type { ChosenTasks } from './change-tasks.ts';

@@ -1,11 +1,11 @@
 import { codeOf, eachLimited } from '@reeve/base';
-import type { ChangeChoice } from '@reeve/task-index';
-import { existAll } from '@reeve/task-store';
-import { findValue, type TaskId } from '@reeve/tasks';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { parseRetryFlags } from '@reeve/sdk-core/families/retry-flags';
 import { TaskRetrier } from '@reeve/sdk-core/families/task-retrier';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
+import type { ChangeChoice } from '@reeve/task-index';
+import { existAll } from '@reeve/task-store';
+import { findValue, type TaskId } from '@reeve/tasks';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import { type ChangeOrder, toRetryOutcome } from './change-tasks.ts';
 import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';

@@ -1,5 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { chunk, ignoreCodes } from '@reeve/base';
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import { awaitPrimary } from '@reeve/sdk-core/families/await-primary';
+import { type FamilySession, shareScan } from '@reeve/sdk-core/families/family-session';
 import {
   addPlainFolders,
   type FamilyTask,
@@ -10,9 +13,6 @@ import {
 } from '@reeve/task-store';
 import { DeletionStore, hasRelatives, type WriteItems } from '@reeve/task-store/families';
 import { encodeDeletionRequest, type TaskId } from '@reeve/tasks';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import { awaitPrimary } from '@reeve/sdk-core/families/await-primary';
-import { type FamilySession, shareScan } from '@reeve/sdk-core/families/family-session';
 
 /** A request takes about 100 bytes per task. */
 const TASKS_PER_REQUEST = 1_000;

@@ -1,17 +1,17 @@
 import { copyArgument, findTimeAdvice, toDateIfTemporal } from '@reeve/base';
-import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
-import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
 import { type AuditedCall, audited, recordEvent } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { decryptStored } from '@reeve/sdk-core/encryption/tasks';
-import { decryptPage } from '../query/task-list.ts';
-import { listWithArchived } from '../history/list-archived.ts';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
-import { MatchingTasks } from '../query/matching-tasks.ts';
-import { FILTER_FIELDS, type FilterTime, requireFields, type TaskFilter, toIndexFilter } from '@reeve/sdk-core/results/task-filter';
-import type { PageOptions, TaskPage } from '../query/task-list.ts';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import {
+  FILTER_FIELDS,
+  type FilterTime,
+  requireFields,
+  type TaskFilter,
+  toIndexFilter,
+} from '@reeve/sdk-core/results/task-filter';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import {
   invalidArgument,
@@ -25,6 +25,12 @@ import { taskIdOf } from '@reeve/sdk-core/submit/task-id';
 import { getCodec } from '@reeve/sdk-core/values/connection-codec';
 import { LargeValues } from '@reeve/sdk-core/values/large-values';
 import { decodeReport } from '@reeve/sdk-core/values/stored-forms';
+import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
+import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
+import { listWithArchived } from '../history/list-archived.ts';
+import { MatchingTasks } from '../query/matching-tasks.ts';
+import type { PageOptions, TaskPage } from '../query/task-list.ts';
+import { decryptPage } from '../query/task-list.ts';
 import { type ChangeOrder, changeTasks } from './change-tasks.ts';
 import { type RepinOptions, repinTask, requireRepinTarget } from './repin-tasks.ts';
 import { selectTasks } from './select-tasks.ts';

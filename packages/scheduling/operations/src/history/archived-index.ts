@@ -1,3 +1,5 @@
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { type Incomplete, toIncomplete } from '@reeve/sdk-core/history/history-client';
 import {
   type ArchivedRun,
   type ChangeCount,
@@ -7,8 +9,6 @@ import {
   TaskIndex,
 } from '@reeve/task-index';
 import type { Outcome, TaskId } from '@reeve/tasks';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { type Incomplete, toIncomplete } from '@reeve/sdk-core/history/history-client';
 
 const PAGE_SIZE = 1_000;
 

@@ -1,7 +1,8 @@
-import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId } from '@reeve/tasks';
 import { childTime } from '@reeve/sdk-core/children/child-id';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { toIncomplete } from '@reeve/sdk-core/history/history-client';
+import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId } from '@reeve/tasks';
 import {
   findOnlyParent,
   LIMIT_DEFAULT,
@@ -12,7 +13,6 @@ import {
   type TaskSummary,
 } from '../query/task-list.ts';
 import { toHistoryFilter } from './archived-index.ts';
-import { toIncomplete } from '@reeve/sdk-core/history/history-client';
 import { mergePages, type Page } from './merge-pages.ts';
 
 /** Lists the tasks in the tree. */

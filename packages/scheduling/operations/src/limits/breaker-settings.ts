@@ -1,4 +1,13 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { parseDurationOption } from '@reeve/sdk-core/options/resolve-options';
+import {
+  checkRateTarget,
+  type RateChange,
+  readTree,
+  removeTargetFields,
+  setTargetFields,
+} from '@reeve/sdk-core/settings/rate-settings';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import { closeBreakers, ThrottleReader } from '@reeve/task-store';
 import {
   BREAKER_BACKOFF_MS_MAX,
@@ -13,9 +22,6 @@ import {
   parseBreakers,
   toBreakerPolicy,
 } from '@reeve/tasks';
-import { parseDurationOption } from '@reeve/sdk-core/options/resolve-options';
-import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
-import { checkRateTarget, type RateChange, readTree, removeTargetFields, setTargetFields } from '@reeve/sdk-core/settings/rate-settings';
 
 /** A configured circuit breaker. */
 export interface Breaker extends BreakerTarget, BreakerPolicy {

@@ -1,10 +1,10 @@
-import type { BreakerPolicy, BreakerTarget, Layout } from '@reeve/tasks';
 import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
 import type { DurationArgument } from '@reeve/sdk-core/options/temporal-types';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
+import type { BreakerPolicy, BreakerTarget, Layout } from '@reeve/tasks';
 import {
   type Breaker,
   checkBreakerPolicy,

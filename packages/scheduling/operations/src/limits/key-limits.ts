@@ -1,5 +1,12 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
+import { removeSetting, setSetting } from '@reeve/sdk-core/settings/queue-changes';
+import { invalidArgument, quoteValue, requireOptions } from '@reeve/sdk-core/submit/argument-checks';
+import { requireIntendedTarget } from '@reeve/sdk-core/submit/request-names';
 import {
   AT_ONCE_MAX,
   configPath,
@@ -12,13 +19,6 @@ import {
   LIMIT_NAME_ADVICE,
   toLimitSetting,
 } from '@reeve/tasks';
-import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
-import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
-import { invalidArgument, quoteValue, requireOptions } from '@reeve/sdk-core/submit/argument-checks';
-import { requireIntendedTarget } from '@reeve/sdk-core/submit/request-names';
-import { removeSetting, setSetting } from '@reeve/sdk-core/settings/queue-changes';
 
 /** The concurrency limit of a key, or of each key of a family. */
 export interface KeyLimit {

@@ -1,20 +1,20 @@
 import { DURATION_MS_MAX, findDurationAdvice, toDurationMs } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { UNKNOWN_QUEUE } from '@reeve/tasks';
 import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
 import type { Duration } from '@reeve/sdk-core/options/submit-options';
-import { readMaxBacklogs, readQueueLateness, readQueueLimits, readQueuePauses } from '@reeve/sdk-core/waiting/limits';
-import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
-import { byBacklog, type TaskCounts } from '../query/overview.ts';
-import { countQueues, sumTallies } from '../query/task-counts.ts';
 import { requireFields, type TaskPhase } from '@reeve/sdk-core/results/task-filter';
-import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
+import { pauseTasks, resumeTasks, updateQueue } from '@reeve/sdk-core/settings/queue-changes';
 import { listRateLimits, readRateLimits } from '@reeve/sdk-core/settings/rate-settings';
 import { invalidArgument, quoteValue, requireQueueName, requireText } from '@reeve/sdk-core/submit/argument-checks';
-import { pauseTasks, resumeTasks, updateQueue } from '@reeve/sdk-core/settings/queue-changes';
+import { readMaxBacklogs, readQueueLateness, readQueueLimits, readQueuePauses } from '@reeve/sdk-core/waiting/limits';
+import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
+import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
+import { UNKNOWN_QUEUE } from '@reeve/tasks';
+import { byBacklog, type TaskCounts } from '../query/overview.ts';
+import { countQueues, sumTallies } from '../query/task-counts.ts';
 
 /**
  * The task counts and settings of a queue. `waiting` is the sum of `ready`, `delayed`, `retrying` and `sleeping`.

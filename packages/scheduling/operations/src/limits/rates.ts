@@ -1,9 +1,7 @@
-import type { Layout, RateTarget } from '@reeve/tasks';
 import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
 import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
-import { invalidArgument, requireOptions } from '@reeve/sdk-core/submit/argument-checks';
 import {
   checkRate,
   checkRateTarget,
@@ -13,6 +11,8 @@ import {
   removeRateLimit,
   setRateLimit,
 } from '@reeve/sdk-core/settings/rate-settings';
+import { invalidArgument, requireOptions } from '@reeve/sdk-core/submit/argument-checks';
+import type { Layout, RateTarget } from '@reeve/tasks';
 
 /** What a rate limit applies to. `key` is one key, such as `api:acme`, or a family whose keys are limited separately. */
 export type RateSubject = { readonly queue: string } | { readonly handler: string } | { readonly key: string };

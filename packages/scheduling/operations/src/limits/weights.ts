@@ -1,5 +1,13 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { takeOptions } from '@reeve/sdk-core/options/known-options';
+import { removeSetting, setSetting } from '@reeve/sdk-core/settings/queue-changes';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import { type SlotShare, SlotShares } from '@reeve/sdk-core/waiting/slot-shares';
+import { scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
 import { TaskStore } from '@reeve/task-store';
 import {
   configPath,
@@ -12,14 +20,6 @@ import {
   WEIGHT_RULE,
   WEIGHTS,
 } from '@reeve/tasks';
-import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
-import { takeOptions } from '@reeve/sdk-core/options/known-options';
-import { type SlotShare, SlotShares } from '@reeve/sdk-core/waiting/slot-shares';
-import { scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
-import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
-import { removeSetting, setSetting } from '@reeve/sdk-core/settings/queue-changes';
 
 /** The weight of a tenant. */
 export interface TenantWeight {

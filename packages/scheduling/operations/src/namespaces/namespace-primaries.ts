@@ -1,8 +1,8 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, namespaceRoot } from '@reeve/tasks';
-import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import type { NamespaceLead } from '../query/overview.ts';
 
 const READS_IN_FLIGHT = 16;

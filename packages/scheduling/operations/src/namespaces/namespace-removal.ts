@@ -1,6 +1,10 @@
 import { inNamespace } from '@reeve/access';
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { erasuresFullError } from '@reeve/sdk-core/history/history-client';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import { listFolders } from '@reeve/sdk-core/waiting/task-scan';
 import {
   addPlainFolders,
   HistoryStore,
@@ -12,10 +16,6 @@ import {
   writeMulti,
 } from '@reeve/task-store';
 import { buckets, Layout, type NamespaceLocation, namespaceRoot } from '@reeve/tasks';
-import { erasuresFullError } from '@reeve/sdk-core/history/history-client';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
-import { listFolders } from '@reeve/sdk-core/waiting/task-scan';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import { namesIn, removed, removeTree } from './remove-tree.ts';
 
 /**

@@ -1,6 +1,13 @@
 import { inheritRoles, inNewNamespace } from '@reeve/access';
 import { codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
 import {
   addFolders,
   addPlainFolders,
@@ -17,14 +24,7 @@ import {
   type NamespaceRecord,
   namespaceRoot,
 } from '@reeve/tasks';
-import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
-import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
 import type { NamespaceLead } from '../query/overview.ts';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
-import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import { readLead } from './namespace-primaries.ts';
 import { namesIn } from './remove-tree.ts';
 

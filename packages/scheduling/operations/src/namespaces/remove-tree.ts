@@ -1,8 +1,8 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { bulkRead } from '@reeve/sdk-core/connection/bulk-read';
 import { writeMulti } from '@reeve/task-store';
 import { buckets } from '@reeve/tasks';
-import { bulkRead } from '@reeve/sdk-core/connection/bulk-read';
 
 /** Deletes a subtree in batches. Idempotent, so an interrupted call can be repeated. */
 export async function removeTree(client: Coordination, path: string, request: RequestOptions): Promise<void> {

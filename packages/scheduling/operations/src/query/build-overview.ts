@@ -1,3 +1,4 @@
+import type { WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import {
   BLOB_WAIT,
   type CountsRecord,
@@ -9,7 +10,6 @@ import {
 } from '@reeve/tasks';
 import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import type { ClusterState } from './cluster-state.ts';
-import type { WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import type { Overview, ReasonSummary } from './overview.ts';
 import { explainStranded } from './releases.ts';
 

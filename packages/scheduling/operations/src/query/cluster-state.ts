@@ -1,12 +1,17 @@
 import type { Coordination } from '@reeve/client';
+import { readFailureRates } from '@reeve/sdk-core/waiting/limits';
+import {
+  type MasterSummary,
+  MembershipReader,
+  type PrimarySummary,
+  type WorkerSummary,
+} from '@reeve/sdk-core/waiting/membership-reader';
+import { listFolders, type ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 import { readHandlerFailures, ThrottleReader } from '@reeve/task-store';
 import { type EventSubscription, type FailingHandler, findFailingHandlers, type OpenBreaker } from '@reeve/tasks';
-import { readSubscriptions } from '../subscriptions.ts';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
-import { readFailureRates } from '@reeve/sdk-core/waiting/limits';
-import { type MasterSummary, MembershipReader, type PrimarySummary, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
+import { readSubscriptions } from '../subscriptions.ts';
 import type { LostWorker, NamespaceLead } from './overview.ts';
-import { listFolders, type ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 
 /** The part of the overview that needs no reads of tasks. */
 export interface ClusterState {

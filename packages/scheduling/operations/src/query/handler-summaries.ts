@@ -1,5 +1,5 @@
-import type { QueuePause } from '@reeve/tasks';
 import type { WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
+import type { QueuePause } from '@reeve/tasks';
 
 /** A handler that is loaded by workers or is paused. */
 export interface HandlerSummary {

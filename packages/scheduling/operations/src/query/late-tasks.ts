@@ -4,9 +4,9 @@
  */
 
 import type { Coordination } from '@reeve/client';
+import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 import { hasServerFeature } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
-import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 
 /** How far a submitter's clock may be ahead of the coordinators'. */
 const CLOCK_SKEW_MS = 1_000;

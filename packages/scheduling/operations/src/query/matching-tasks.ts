@@ -1,13 +1,13 @@
 import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { type IndexFilter, TaskIndex } from '@reeve/task-index';
-import { TaskStore } from '@reeve/task-store';
-import { bucketOf, buckets, findValue, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { findLateTasks } from './late-tasks.ts';
 import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import { readFirstTasks, readUnread, type WholeRecords } from '@reeve/sdk-core/waiting/read-unread';
 import { type Running, scanAssignments, scanBuckets } from '@reeve/sdk-core/waiting/task-scan';
+import { type IndexFilter, TaskIndex } from '@reeve/task-index';
+import { TaskStore } from '@reeve/task-store';
+import { bucketOf, buckets, findValue, type TaskId, taskIdTime } from '@reeve/tasks';
+import { findLateTasks } from './late-tasks.ts';
 
 /** The number of tasks per read. */
 const READ_MAX = 1_000;

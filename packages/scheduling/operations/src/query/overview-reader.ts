@@ -1,13 +1,13 @@
 import type { Coordination } from '@reeve/client';
-import { getDueAt } from '@reeve/task-index';
-import { BLOB_WAIT, listBlobWaits, programName, UNKNOWN_QUEUE } from '@reeve/tasks';
 import type { BucketSize } from '@reeve/sdk-core/waiting/bucket-sample';
 import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import { type ScanOptions, scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
+import { getDueAt } from '@reeve/task-index';
+import { BLOB_WAIT, listBlobWaits, programName, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { type TaskSurvey, type WaitingGroup, withStranded } from './build-overview.ts';
 import { type ClusterState, readClusterState } from './cluster-state.ts';
 import { byBacklog, type QueueSummary, type TaskCounts } from './overview.ts';
 import { type CountedQueues, completeCounts, countSample, readPublishedCounts, sumTallies } from './task-counts.ts';
-import { type ScanOptions, scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
 import { type ClusterView, reasonOfEach } from './waiting-reasons.ts';
 import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
 

@@ -1,5 +1,5 @@
-import type { EventSubscription, FailingHandler, OpenBreaker, Outcome } from '@reeve/tasks';
 import type { PrimarySummary } from '@reeve/sdk-core/waiting/membership-reader';
+import type { EventSubscription, FailingHandler, OpenBreaker, Outcome } from '@reeve/tasks';
 
 /** The number of tasks in each state. */
 export type TaskCounts = Readonly<Record<'waiting' | 'running' | Outcome, number>>;

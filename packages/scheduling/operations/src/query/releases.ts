@@ -1,3 +1,6 @@
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import {
   describeUnservedPin,
   isNotificationWorker,
@@ -7,10 +10,7 @@ import {
   toPinKey,
   type WorkerRecord,
 } from '@reeve/tasks';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { MatchingTasks } from './matching-tasks.ts';
-import { MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import type { ReasonSummary } from './overview.ts';
 import { readPublishedCounts } from './task-counts.ts';
 

@@ -1,5 +1,10 @@
 import { sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
+import { FINISHED, sampleBuckets } from '@reeve/sdk-core/waiting/bucket-sample';
+import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import type { PrimarySummary } from '@reeve/sdk-core/waiting/membership-reader';
+import { sampleSpecs, sampleStatuses } from '@reeve/sdk-core/waiting/task-records';
+import { type ScanOptions, scanAssignments, scanBuckets } from '@reeve/sdk-core/waiting/task-scan';
 import { readAll, readChangeZxid, TaskStore } from '@reeve/task-store';
 import {
   addToTallies,
@@ -14,11 +19,6 @@ import {
   type TaskId,
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
-import { FINISHED, sampleBuckets } from '@reeve/sdk-core/waiting/bucket-sample';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
-import type { PrimarySummary } from '@reeve/sdk-core/waiting/membership-reader';
-import { sampleSpecs, sampleStatuses } from '@reeve/sdk-core/waiting/task-records';
-import { type ScanOptions, scanAssignments, scanBuckets } from '@reeve/sdk-core/waiting/task-scan';
 import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
 
 /** How long to wait for the primary to catch up, unless that is more than a third of the operation's time. */

@@ -1,16 +1,16 @@
 import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import type { IndexFilter, TaskIndex } from '@reeve/task-index';
-import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '@reeve/sdk-core/children/child-id';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
-import { decryptReport } from '@reeve/sdk-core/encryption/tasks';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { decryptReport } from '@reeve/sdk-core/encryption/tasks';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
-import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
-import { BUCKET_GROUPS, MatchingTasks } from './matching-tasks.ts';
-import type { WholeRecords } from '@reeve/sdk-core/waiting/read-unread';
 import type { TaskFilter, TaskState } from '@reeve/sdk-core/results/task-filter';
+import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import type { WholeRecords } from '@reeve/sdk-core/waiting/read-unread';
+import type { IndexFilter, TaskIndex } from '@reeve/task-index';
+import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import { BUCKET_GROUPS, MatchingTasks } from './matching-tasks.ts';
 
 /** Filters and pagination for `reeve.list()`. */
 export interface ListOptions extends TaskFilter, PageOptions {

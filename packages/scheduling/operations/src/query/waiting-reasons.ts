@@ -1,10 +1,10 @@
 import type { Coordination } from '@reeve/client';
-import type { RetryRecord, TaskId, TaskSpec, WaitingReason } from '@reeve/tasks';
 import type { PrimarySummary, WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import { parentsByWorker } from '@reeve/sdk-core/waiting/parents';
 import { listTaskIds } from '@reeve/sdk-core/waiting/task-records';
 import type { Running, ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 import { buildExplainer, NO_PRIMARY, readWaitingFacts } from '@reeve/sdk-core/waiting/waiting-facts';
+import type { RetryRecord, TaskId, TaskSpec, WaitingReason } from '@reeve/tasks';
 
 export interface Waiting {
   readonly taskId: TaskId;

@@ -1,8 +1,8 @@
 import type { Coordination } from '@reeve/client';
-import type { RetryRecord, TaskId, TaskSpec } from '@reeve/tasks';
 import { type BucketSize, sampleBuckets, UNFINISHED } from '@reeve/sdk-core/waiting/bucket-sample';
 import { addRetries, sampleSpecs } from '@reeve/sdk-core/waiting/task-records';
 import { listBuckets, type Running, type ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
+import type { RetryRecord, TaskId, TaskSpec } from '@reeve/tasks';
 
 /** A waiting task of a sample. */
 interface SampledTask {

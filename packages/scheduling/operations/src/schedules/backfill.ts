@@ -1,11 +1,11 @@
 import type { Coordination } from '@reeve/client';
 import type { PastTask, PlannedTick, Schedule, StoredSchedule } from '@reeve/schedules';
-import { existAll, TaskStore } from '@reeve/task-store';
-import { findValue, type NewTask, type Outcome, type TaskId } from '@reeve/tasks';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { UsedIdFinder } from '@reeve/sdk-core/history/used-ids';
-import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
+import { existAll, TaskStore } from '@reeve/task-store';
+import { findValue, type NewTask, type Outcome, type TaskId } from '@reeve/tasks';
 import { asInvalidSchedule } from './schedule-request.ts';
 import type { Library } from './schedule-writes.ts';
 

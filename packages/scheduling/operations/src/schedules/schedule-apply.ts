@@ -1,10 +1,10 @@
 import { eachLimited } from '@reeve/base';
 import { STORED_FORMS, type ValueCodec } from '@reeve/base/values';
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
-import type { ScheduleStore } from '@reeve/task-store/schedules';
-import type { Layout } from '@reeve/tasks';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import type { ScheduleStore } from '@reeve/task-store/schedules';
+import type { Layout } from '@reeve/tasks';
 import { type AnyScheduleRequest, buildSchedule } from './schedule-request.ts';
 import { type Library, requireWritten, TRIES_MAX, WriteConflict } from './schedule-writes.ts';
 

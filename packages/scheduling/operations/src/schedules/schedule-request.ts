@@ -1,7 +1,6 @@
 import { copyArgument, messageOf, parseDurationMs } from '@reeve/base';
 import { APPLICATION_VALUES } from '@reeve/base/values';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
-import { encodeSpec } from '@reeve/tasks';
 import type { NamedHandler } from '@reeve/sdk-core/handlers/handler';
 import { mergeDefaults } from '@reeve/sdk-core/options/handler-defaults';
 import { requireKnownOptions } from '@reeve/sdk-core/options/known-options';
@@ -13,6 +12,7 @@ import { checkedName } from '@reeve/sdk-core/submit/handler-name';
 import { requireTrimmedNames } from '@reeve/sdk-core/submit/request-names';
 import { buildSpec, type CommandRequest, type HandlerRequest } from '@reeve/sdk-core/submit/task-request';
 import { withCheckedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
+import { encodeSpec } from '@reeve/tasks';
 
 /** The task that a schedule submits at each tick. */
 export type ScheduledTaskRequest = Omit<HandlerRequest, SubmitOnlyOption> | Omit<CommandRequest, SubmitOnlyOption>;

@@ -1,7 +1,7 @@
 import type { StoredSchedule } from '@reeve/schedules';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { ScheduleStore, WriteResult } from '@reeve/task-store/schedules';
 import type { Layout, NewTask, TaskId } from '@reeve/tasks';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
 
 /** The schedules package, which is loaded on first use. */
 export type Library = typeof import('@reeve/schedules');

@@ -1,19 +1,18 @@
 import type { ValueCodec } from '@reeve/base/values';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
-import { TaskChangesStore } from '@reeve/task-store';
-import type { ScheduleStore } from '@reeve/task-store/schedules';
-import type { Layout, TaskId } from '@reeve/tasks';
 import { type AuditedCall, audited, toAuthor } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
 import { decryptReport, encryptSpec } from '@reeve/sdk-core/encryption/tasks';
 import { UsedIdFinder } from '@reeve/sdk-core/history/used-ids';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
-import { readTaskFates } from './task-fates.ts';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { getCodec } from '@reeve/sdk-core/values/connection-codec';
 import { decodeReport } from '@reeve/sdk-core/values/stored-forms';
+import { TaskChangesStore } from '@reeve/task-store';
+import type { ScheduleStore } from '@reeve/task-store/schedules';
+import type { Layout, TaskId } from '@reeve/tasks';
 import {
   type BackfilledTick,
   type BackfillOptions,
@@ -49,6 +48,7 @@ import {
   unknownSchedule,
   WriteConflict,
 } from './schedule-writes.ts';
+import { readTaskFates } from './task-fates.ts';
 
 /** The result of `schedules.put()`. */
 export interface PutReport extends ScheduleReport {

@@ -1,10 +1,10 @@
 import type { Coordination } from '@reeve/client';
-import { TaskStore } from '@reeve/task-store';
-import type { TaskId } from '@reeve/tasks';
-import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import type { TaskState } from '@reeve/sdk-core/results/task-filter';
+import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import { addRetries } from '@reeve/sdk-core/waiting/task-records';
 import { type Running, type ScanOptions, scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
+import { TaskStore } from '@reeve/task-store';
+import type { TaskId } from '@reeve/tasks';
 import { reasonOfEach, type Waiting } from '../query/waiting-reasons.ts';
 
 /** A short summary of a task's state. */

@@ -2,9 +2,9 @@
 import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import { readSharedWebhookSecret } from '@reeve/task-store/migration';
 import * as z from 'zod';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
 
 const KEY_BYTES = 32;
 /** How long the previous secret stays in use, so that receivers can switch. */

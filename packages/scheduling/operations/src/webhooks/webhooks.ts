@@ -1,9 +1,9 @@
-import type { Layout } from '@reeve/tasks';
 import { audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
 import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import { isNotifyUrl } from '@reeve/sdk-core/submit/notify-url';
+import type { Layout } from '@reeve/tasks';
 
 /** Provides the secrets with which receivers verify webhooks. Requires the operator role. */
 export class Webhooks {

@@ -82,7 +82,6 @@ export function decryptReport<T>({ decrypts, keyring }: ReconnectingClient, repo
   return decrypts ? decryptRecord(keyring, report, 'keep') : report;
 }
 
-
 /** @throws ReeveError `encryption_key_missing`, `decryption_failed` */
 export function decryptStored({ decrypts, keyring }: ReconnectingClient, value: unknown): unknown {
   return decrypts ? decryptValue(keyring, value) : value;

@@ -1,8 +1,8 @@
 import type { Coordination } from '@reeve/client';
 import { TaskStore, WaitChecker } from '@reeve/task-store';
 import { findValue, type KeyDeadlock, type TaskId, type TaskSpec, toAncestorDeadlock } from '@reeve/tasks';
-import type { ScanOptions } from '../waiting/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
+import type { ScanOptions } from '../waiting/task-scan.ts';
 
 const ANCESTORS_MAX = 100;
 

@@ -17,9 +17,9 @@ import {
   type RateTarget,
   toRateSetting,
 } from '@reeve/tasks';
-import { createPublisher } from './queue-changes.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { requireIntendedTarget } from '../submit/request-names.ts';
+import { createPublisher } from './queue-changes.ts';
 
 /** A configured rate limit. */
 export interface RateLimit {

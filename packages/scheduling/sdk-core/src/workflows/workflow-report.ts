@@ -4,9 +4,9 @@ import { classifyWork, FamilyRecord, type TaskId, type TaskSpec, type TaskStatus
 import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
 import type { FamilySession } from '../families/family-session.ts';
-import { scanAssignments } from '../waiting/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskReport, TaskSteps } from '../results/task-handle.ts';
+import { scanAssignments } from '../waiting/task-scan.ts';
 
 /** A workflow run and the status of each step. */
 export interface WorkflowReport {

@@ -1,8 +1,8 @@
 import type { TaskStatus } from '@reeve/tasks';
-import { readTimestamp, WORDS } from '../id-words.ts';
-import type { IndexFilter } from '../index-filter.ts';
-import type { IndexRows } from '../index-rows.ts';
-import { selectRows } from '../row-filter.ts';
+import { readTimestamp, WORDS } from '../columns/id-words.ts';
+import type { IndexRows } from '../columns/index-rows.ts';
+import type { IndexFilter } from '../search/index-filter.ts';
+import { selectRows } from '../search/row-filter.ts';
 import { STATE_NUMBERS } from '../task-row.ts';
 import { getFirstStartedAt } from './aggregate.ts';
 import { MinuteAggregates } from './minute-aggregates.ts';

@@ -24,10 +24,10 @@ import {
   renumber,
   toGapEntry,
 } from '@reeve/tasks/audit';
-import { listFolders } from '../journal-folders.ts';
+import { listFolders } from '../journals/journal-folders.ts';
 import { findUncopied, readAuditLists } from '../migration/audit-lists.ts';
 import { DATA_VERSION, readDataRecord } from '../migration/data-version.ts';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
 import { sortInboxItems, toItemKey } from './inbox-items.ts';
 import { toSignalEntry } from './signal-entry.ts';
 

@@ -5,7 +5,7 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { AUDIT_INBOXES, type AuditInbox, type Layout } from '@reeve/tasks';
 import { type AuditEntry, type AuditEvent, AuditTally, encodeAuditEntries, isCounted } from '@reeve/tasks/audit';
-import { addPlainFolders } from '../initialise.ts';
+import { addPlainFolders } from '../cluster/initialise.ts';
 import { toInboxItem } from './inbox-items.ts';
 
 /** The longest that a change waits for its entry. */

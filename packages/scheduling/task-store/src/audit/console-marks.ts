@@ -1,8 +1,8 @@
 import { fallBackOn, ignoreCodes, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { Layout } from '@reeve/tasks';
-import { addPlainFolders } from '../initialise.ts';
-import { readAll } from '../read-records.ts';
+import { addPlainFolders } from '../cluster/initialise.ts';
+import { readAll } from '../reads/read-records.ts';
 
 export interface ConsoleMark {
   readonly id: string;

@@ -2,7 +2,7 @@ import { codeOf, deferred, ignoreCodes, messageOf } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { type BlobReference, type Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
-import { type HistoryState, HistoryStore } from '../history-store.ts';
+import { type HistoryState, HistoryStore } from '../history/history-store.ts';
 import type { BlobValue } from './blob-batch.ts';
 import { UNREPLICATED_ADVICE } from './blob-problems.ts';
 import {

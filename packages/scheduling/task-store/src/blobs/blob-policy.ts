@@ -1,7 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { configPath, HistoryLayout, INLINE_MAX_KEY, parseInlineMax } from '@reeve/tasks';
-import { existAll } from '../read-records.ts';
+import { existAll } from '../reads/read-records.ts';
 import type { BlobEndpointOptions } from './blob-endpoint.ts';
 
 const FRESH_MS = 5_000;

@@ -1,4 +1,4 @@
-import type { HistoryState } from '../history-store.ts';
+import type { HistoryState } from '../history/history-store.ts';
 
 const NAMED_TASKS_MAX = 3;
 

@@ -14,10 +14,10 @@ import {
 } from '@reeve/tasks';
 import { type FamilyTask, readFamilyOutlines, type Target } from '../families/family-task.ts';
 import { readStoredRecord } from '../families/record-pages.ts';
-import { readJournal } from '../read-journal.ts';
-import { readOutlines } from '../read-pages.ts';
-import { toRecordResult, toSpecResult, unwrapRecord } from '../read-records.ts';
-import { SignalStore } from '../signal-store.ts';
+import { readJournal } from '../journals/read-journal.ts';
+import { readOutlines } from '../reads/read-pages.ts';
+import { toRecordResult, toSpecResult, unwrapRecord } from '../reads/read-records.ts';
+import { SignalStore } from '../waits/signal-store.ts';
 
 /** Returns all references of each task that is in the tree. `unreadable`: the task may refer to any blob. */
 export async function readBlobReferences(

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import type { ClientTls } from '@reeve/client';
 import { VALUE_BYTES_MAX } from '@reeve/tasks';
-import { toHistoryTlsOptions } from '../history-tls.ts';
+import { toHistoryTlsOptions } from '../history/history-tls.ts';
 import { BLOB_STATUS, type BlobRequest, type BlobResponse, toUnavailableError } from './blob-protocol.ts';
 import { TransferDeadline } from './transfer-deadline.ts';
 

@@ -1,7 +1,7 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import { isHolding, type Layout, type TaskId } from '@reeve/tasks';
-import { readKeys } from '../key-holders.ts';
+import { readKeys } from '../keys/key-holders.ts';
 
 /** Bounds the size of the retry's transaction. */
 const CHECKS_MAX = 500;

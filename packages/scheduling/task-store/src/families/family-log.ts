@@ -16,7 +16,7 @@ import {
 } from '@reeve/tasks';
 import { toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import type { StepTaskFacts, Workflow } from '@reeve/workflows';
-import { readJournal } from '../read-journal.ts';
+import { readJournal } from '../journals/read-journal.ts';
 import { type FamilyTask, readFamilyOutlines, readFamilyTask, type Target } from './family-task.ts';
 import type { IdScan } from './id-scan.ts';
 import { readPlainChildren, selectPlainParents } from './plain-children.ts';

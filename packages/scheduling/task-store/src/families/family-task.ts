@@ -14,10 +14,10 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import { toCancellation } from '../cancel-requests.ts';
-import { readOutlines } from '../read-pages.ts';
-import { readAll, toRecordResult } from '../read-records.ts';
-import { runNumber } from '../run-guard.ts';
+import { readOutlines } from '../reads/read-pages.ts';
+import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { runNumber } from '../tasks/run-guard.ts';
+import { toCancellation } from '../workers/cancel-requests.ts';
 
 export interface Target {
   readonly client: Coordination;

@@ -1,6 +1,6 @@
 import type { TaskId, TaskSpec } from '@reeve/tasks';
-import { readOutlines } from '../read-pages.ts';
-import { toSpecResult } from '../read-records.ts';
+import { readOutlines } from '../reads/read-pages.ts';
+import { toSpecResult } from '../reads/read-records.ts';
 import { hasOwnId } from './child-id.ts';
 import type { Target } from './family-task.ts';
 import { readStoredRecord } from './record-pages.ts';

@@ -1,6 +1,6 @@
 import type { RequestOptions } from '@reeve/client';
 import { buckets, isTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
-import { listFolders } from '../journal-folders.ts';
+import { listFolders } from '../journals/journal-folders.ts';
 import { childTime } from './child-id.ts';
 import type { Target } from './family-task.ts';
 

@@ -1,4 +1,5 @@
 /** The deletion of families. */
-export { toMarkerFolders } from '../markers.ts';
+
 export type { WriteItems } from '../multi-write.ts';
+export { toMarkerFolders } from '../tasks/markers.ts';
 export { DeletionStore, hasRelatives } from './deletion-store.ts';

@@ -2,13 +2,13 @@
 
 import type { RequestOptions, TransactionPart } from '@reeve/client';
 import { findFanOutKind, findNeed, isSettledChild, type TaskId } from '@reeve/tasks';
-import { addPlainFolders } from '../initialise.ts';
-import { JoinStore } from '../join-store.ts';
-import { toMarkerFolders } from '../markers.ts';
-import { OnceStore } from '../once-store.ts';
-import { existAll } from '../read-records.ts';
-import type { TaskRun } from '../run-guard.ts';
+import { addPlainFolders } from '../cluster/initialise.ts';
+import { JoinStore } from '../keys/join-store.ts';
+import { OnceStore } from '../keys/once-store.ts';
+import { existAll } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
+import { toMarkerFolders } from '../tasks/markers.ts';
+import type { TaskRun } from '../tasks/run-guard.ts';
 import { hasOwnId } from './child-id.ts';
 import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
 import { findReplayingParent, findUnfinished, isReusing, type ReaderLine, readLines } from './readers.ts';

@@ -2,8 +2,8 @@
 
 import type { RequestOptions } from '@reeve/client';
 import type { Layout, TaskId } from '@reeve/tasks';
-import { addMarkers } from '../markers.ts';
-import { existAll } from '../read-records.ts';
+import { existAll } from '../reads/read-records.ts';
+import { addMarkers } from '../tasks/markers.ts';
 import { childId } from './child-id.ts';
 import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';

@@ -14,9 +14,9 @@ import {
   type TaskId,
   toPagePart,
 } from '@reeve/tasks';
-import { addBucket, listFolders, toChildren } from '../journal-folders.ts';
+import { addBucket, listFolders, toChildren } from '../journals/journal-folders.ts';
 import { writeMulti, writeOne } from '../multi-write.ts';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import type { FamilyTask, Target } from './family-task.ts';
 

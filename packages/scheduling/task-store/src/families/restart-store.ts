@@ -14,10 +14,10 @@ import {
   type TaskSpec,
   withInput,
 } from '@reeve/tasks';
-import { listFolders } from '../journal-folders.ts';
-import type { PrimaryStore } from '../primary-store.ts';
-import { existAll, readAll, toSpecResult } from '../read-records.ts';
-import { withWork } from '../spec-bytes.ts';
+import { listFolders } from '../journals/journal-folders.ts';
+import type { PrimaryStore } from '../primary/primary-store.ts';
+import { existAll, readAll, toSpecResult } from '../reads/read-records.ts';
+import { withWork } from '../tasks/spec-bytes.ts';
 import type { FamilyTask, Target } from './family-task.ts';
 
 const RECEIPT = /^~[\w-]{22}$/;

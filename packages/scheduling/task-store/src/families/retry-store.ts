@@ -12,10 +12,10 @@ import {
   toPagePart,
   type Work,
 } from '@reeve/tasks';
-import type { PrimaryStore } from '../primary-store.ts';
-import { readAll } from '../read-records.ts';
-import { TaskChangesStore } from '../task-changes-store.ts';
+import type { PrimaryStore } from '../primary/primary-store.ts';
+import { readAll } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
+import { TaskChangesStore } from '../tasks/task-changes-store.ts';
 import { listDueChildren } from './due-children.ts';
 import { FamilyLog, type TaskLog } from './family-log.ts';
 import { type FamilyTask, mayBeParent, readFamilyTask } from './family-task.ts';

@@ -2,8 +2,8 @@
 
 import type { RequestOptions, TransactionPart } from '@reeve/client';
 import { buildCancellation, type Cancellation, decideStop, type Stop, type TaskId } from '@reeve/tasks';
-import { planCancelRequest, toChildCancellation } from '../cancel-requests.ts';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
+import { planCancelRequest, toChildCancellation } from '../workers/cancel-requests.ts';
 import { isResumedFor } from './due-children.ts';
 import { type FamilyTask, mayBeParent, readFamilyOutlines } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';

@@ -13,7 +13,7 @@ import {
   tryDecodeRecord,
 } from '@reeve/fleets';
 import { decodeCounts, Layout, type PinCount } from '@reeve/tasks';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
 
 export interface StoredFleet {
   readonly name: string;

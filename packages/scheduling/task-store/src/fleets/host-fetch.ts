@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { ClientTls } from '@reeve/client';
-import { toHistoryTlsOptions } from '../history-tls.ts';
+import { toHistoryTlsOptions } from '../history/history-tls.ts';
 
 export interface HostRequest {
   /** The fleet token. */

@@ -7,7 +7,7 @@ import {
   toCoordinatorTime,
   tryDecodeRecord,
 } from '@reeve/fleets';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
 
 /** Reads the drained hosts. Takes one request if there are none. */
 export async function readDrainedHosts(

@@ -4,7 +4,7 @@ import type { Coordination, ReadResult } from '@reeve/client';
 import { type Layout, parseSignalAuditEntries, type SignalAuditEntry } from '@reeve/tasks';
 import { type AuditDetails, type AuditEntry, describeRoute, toAuditEntry, toGapEntry } from '@reeve/tasks/audit';
 import { toSignalEntry } from '../audit/signal-entry.ts';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
 
 /*
  * Version 1.2 keeps two short lists: its consoles write `audit`, and its masters `signal-audit`. Their entries have no ids,

@@ -1,5 +1,5 @@
 import { AuditLogStore } from '../audit/audit-log-store.ts';
-import { addPlainFolders } from '../initialise.ts';
+import { addPlainFolders } from '../cluster/initialise.ts';
 import { findUncopied, readAuditLists, takeFingerprints, toListPaths } from './audit-lists.ts';
 import type { MigrationContext } from './migration-step.ts';
 

@@ -3,7 +3,7 @@
 import { isRecord, tryParseJson } from '@reeve/base';
 import type { FamilyEntry, RunHalt, StepFailure } from '@reeve/tasks';
 import type { FamilyTask, Target } from '../families/family-task.ts';
-import { readAll } from '../read-records.ts';
+import { readAll } from '../reads/read-records.ts';
 
 /** The index of a step as a whole. */
 const WHOLE_STEP = -1;

@@ -17,9 +17,9 @@ import {
 import { childId, type Parent } from '../families/child-id.ts';
 import { type FamilyTask, readFamilyOutlines, type Target } from '../families/family-task.ts';
 import { readResumes } from '../families/predecessors.ts';
-import { listFolders } from '../journal-folders.ts';
-import { readJournal } from '../read-journal.ts';
-import { readAll, toRecordResult } from '../read-records.ts';
+import { listFolders } from '../journals/journal-folders.ts';
+import { readJournal } from '../journals/read-journal.ts';
+import { readAll, toRecordResult } from '../reads/read-records.ts';
 import { readCheckpoint } from './former-checkpoint.ts';
 import type { TaskSurvey } from './task-survey.ts';
 

@@ -1,8 +1,8 @@
 import { ignoreCodes, PROTOCOL, tryParseJson } from '@reeve/base';
 import { HistoryLayout } from '@reeve/tasks';
 import type { Target } from '../families/family-task.ts';
-import { listFolders } from '../journal-folders.ts';
-import { readAll } from '../read-records.ts';
+import { listFolders } from '../journals/journal-folders.ts';
+import { readAll } from '../reads/read-records.ts';
 
 export interface OtherProcess {
   /** Such as "the master on host-1 (process 7)". */

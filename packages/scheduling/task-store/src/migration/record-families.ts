@@ -5,8 +5,8 @@ import type { ReadResult, TransactionPart } from '@reeve/client';
 import { encodeRecordOwner, type TaskId, toPagePart } from '@reeve/tasks';
 import { type FamilyTask, readFamilyOutlines, readFamilyTask } from '../families/family-task.ts';
 import { PageWriter, readStoredRecord } from '../families/record-pages.ts';
-import { addBucket, listFolders } from '../journal-folders.ts';
-import { readAll } from '../read-records.ts';
+import { addBucket, listFolders } from '../journals/journal-folders.ts';
+import { readAll } from '../reads/read-records.ts';
 import { inferMissing } from './infer-family.ts';
 import type { MigrationContext } from './migration-step.ts';
 

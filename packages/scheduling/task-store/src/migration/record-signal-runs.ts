@@ -2,8 +2,8 @@ import { chunk } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { decodeSignal, encodeSignal, findValue, parseSignalName } from '@reeve/tasks';
 import { readFamilyOutlines } from '../families/family-task.ts';
-import { listFolders } from '../journal-folders.ts';
-import { readAll, toRecordResult } from '../read-records.ts';
+import { listFolders } from '../journals/journal-folders.ts';
+import { readAll, toRecordResult } from '../reads/read-records.ts';
 import type { MigrationContext } from './migration-step.ts';
 
 const WORKFLOWS_PER_BATCH = 500;

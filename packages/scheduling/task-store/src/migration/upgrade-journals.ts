@@ -1,12 +1,12 @@
 import { chunk, eachLimited } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { type ChildLink, encodeStep, FamilyRecord, RecordError, readSubmitRun } from '@reeve/tasks';
-import { hashEntryName } from '../entry-hash.ts';
 import { type FamilyTask, readFamilyOutlines } from '../families/family-task.ts';
 import { listAllTasks } from '../families/id-scan.ts';
 import { readStoredRecord } from '../families/record-pages.ts';
-import { listFolders } from '../journal-folders.ts';
-import { readJournal } from '../read-journal.ts';
+import { hashEntryName } from '../journals/entry-hash.ts';
+import { listFolders } from '../journals/journal-folders.ts';
+import { readJournal } from '../journals/read-journal.ts';
 import type { MigrationContext } from './migration-step.ts';
 import { upgradeJournal } from './upgrade-journal.ts';
 

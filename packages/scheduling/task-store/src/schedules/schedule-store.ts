@@ -18,9 +18,9 @@ import {
   newTaskParts,
   type TaskId,
 } from '@reeve/tasks';
-import { readKeys } from '../key-holders.ts';
+import { readKeys } from '../keys/key-holders.ts';
 import { writeOne } from '../multi-write.ts';
-import { existAll, readAll } from '../read-records.ts';
+import { existAll, readAll } from '../reads/read-records.ts';
 
 /** The limits of one transaction. */
 const TRANSACTION_TASKS_MAX = 500;

@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import type { TransactionPart } from '@reeve/client';
 import { isStartSignal, newTaskId, readSignalPosition, TASK_ID_RANDOM_BYTES, type TaskId } from '@reeve/tasks';
 import type { Target } from '../families/family-task.ts';
-import { addBucket } from '../journal-folders.ts';
-import { readKeys } from '../key-holders.ts';
+import { addBucket } from '../journals/journal-folders.ts';
+import { readKeys } from '../keys/key-holders.ts';
 import { measureParts } from '../multi-write.ts';
-import type { PrimaryStore } from '../primary-store.ts';
-import { existAll, readAll } from '../read-records.ts';
+import type { PrimaryStore } from '../primary/primary-store.ts';
+import { existAll, readAll } from '../reads/read-records.ts';
 import {
   decodeStartSignal,
   hasReceipt,

@@ -28,11 +28,11 @@ import {
   type UniqueKey,
 } from '@reeve/tasks';
 import type { Target } from '../families/family-task.ts';
-import { toChildren } from '../journal-folders.ts';
-import { readOutlines } from '../read-pages.ts';
-import { toSpecResult } from '../read-records.ts';
-import { toReceiptName } from '../signal-store.ts';
-import { specBytes } from '../spec-bytes.ts';
+import { toChildren } from '../journals/journal-folders.ts';
+import { readOutlines } from '../reads/read-pages.ts';
+import { toSpecResult } from '../reads/read-records.ts';
+import { specBytes } from '../tasks/spec-bytes.ts';
+import { toReceiptName } from '../waits/signal-store.ts';
 
 /** Names the task that held the key before. It has the receipts of earlier signals. */
 const PREDECESSOR_PREFIX = '~after-';

@@ -15,13 +15,13 @@ import {
 } from '@reeve/tasks';
 import { hasWrongKey, isEncrypted } from '@reeve/tasks/encrypted';
 import { toInboxItem } from '../audit/inbox-items.ts';
+import { addPlainFolders } from '../cluster/initialise.ts';
 import type { Target } from '../families/family-task.ts';
-import { addPlainFolders } from '../initialise.ts';
-import { addBucket } from '../journal-folders.ts';
-import { readKeys } from '../key-holders.ts';
+import { addBucket } from '../journals/journal-folders.ts';
+import { readKeys } from '../keys/key-holders.ts';
 import { writeOne } from '../multi-write.ts';
-import { readAll } from '../read-records.ts';
-import type { SignalSender } from '../signal-store.ts';
+import { readAll } from '../reads/read-records.ts';
+import type { SignalSender } from '../waits/signal-store.ts';
 import {
   findPredecessor,
   hasReceipt,

@@ -1,5 +1,5 @@
+import { AuditLayout } from '../cluster/audit-layout.ts';
 import { SIGNAL_AUDIT_INBOXES, type SignalAuditInbox } from '../durable/signal-audit.ts';
-import { AuditLayout } from './audit-layout.ts';
 import type { TaskId } from './task.ts';
 
 /** Tasks, statuses and retries are spread over this many buckets, so that no child list nears the 1 MB packet limit. */

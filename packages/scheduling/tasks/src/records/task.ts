@@ -1,13 +1,14 @@
 /* The entry point for the stored records. It loads no schema, so runner processes can import it. */
 
+import type { Fullness, NamespaceRecord, PrimaryRecord, WorkerRecord } from '../cluster/cluster-records.ts';
 import type { UniqueRecord } from '../deduplication/unique-key.ts';
 import type { Assignment, BatchRecord, CheckpointRecord, ProgressRecord, RetryRecord } from './attempt-records.ts';
-import type { Fullness, NamespaceRecord, PrimaryRecord, WorkerRecord } from './cluster-records.ts';
 import type { EventRecord } from './events.ts';
 import type { JournalEntry, JournalRecord, PermitRecord, SignalRecord } from './journal-records.ts';
 import type { TaskSpec } from './task-spec.ts';
 import type { CancellationRequest, TaskStatus } from './task-status.ts';
 
+export * from '../cluster/cluster-records.ts';
 export {
   FAN_OUT_ITEMS_MAX,
   findFanOutKind,
@@ -19,7 +20,6 @@ export { BLANKS_ADVICE, hasStrayBlank } from '../names/blanks.ts';
 export { EVENT_NAME_RULE, isEventName } from '../names/event-name.ts';
 export * from './attempt-records.ts';
 export * from './blob-reference.ts';
-export * from './cluster-records.ts';
 export type { BatchPolicy } from './declared-fields.ts';
 export * from './journal-records.ts';
 export type { TaskId } from './task-id.ts';

@@ -1,6 +1,6 @@
 import { isRecord } from '@reeve/base';
+import { NOTICE_HANDLER } from '../cluster/notice.ts';
 import { classifyWork, type HandlerCall, hasSensitiveSteps, parseWorkflowName } from '../lifecycle/workflow-handler.ts';
-import { NOTICE_HANDLER } from '../records/notice.ts';
 import { FALLBACK_HANDLER, type TaskSpec } from '../records/task.ts';
 import type { TaskMasks } from './mask-value.ts';
 import { ANY_KEY, type Declarations, findPathProblem } from './sensitive-paths.ts';

@@ -1,7 +1,7 @@
 import { decodeTxn, encodeTxn } from '@reeve/tree';
 import { Writer } from '@reeve/wire';
 import type { LinkId } from '@reeve/zab';
-import { messageIn } from '../message-in.ts';
+import { messageIn } from '../network/message-in.ts';
 import type { BrokenMember, Sabotage } from '../sabotage.ts';
 import { forge, replacedPayload } from './messages.ts';
 

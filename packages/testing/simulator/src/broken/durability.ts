@@ -1,4 +1,4 @@
-import { messageIn } from '../message-in.ts';
+import { messageIn } from '../network/message-in.ts';
 import type { BrokenMember, Sabotage } from '../sabotage.ts';
 import { soon } from './messages.ts';
 

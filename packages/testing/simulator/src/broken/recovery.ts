@@ -1,6 +1,6 @@
 import { NO_SESSION } from '@reeve/wire';
 import type { ZabOptions } from '@reeve/zab';
-import { messageIn } from '../message-in.ts';
+import { messageIn } from '../network/message-in.ts';
 import type { BrokenMember, Sabotage } from '../sabotage.ts';
 import { TIMING } from '../world.ts';
 import { replacedMessage } from './messages.ts';

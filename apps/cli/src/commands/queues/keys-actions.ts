@@ -1,0 +1,104 @@
+import { formatDuration } from '@reeve/base';
+import { quote, usageError } from '@reeve/command/cli-error';
+import { type Context, withReeve } from '@reeve/command/context';
+import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { localIdentity } from '@reeve/command/input/local-identity';
+import { renderTable } from '@reeve/command/output/table';
+import { checkRateTarget, getSession, limitKeys, readKeyLimits, readRateLimits } from '@reeve/sdk/following';
+import { releaseHolds, ThrottleReader } from '@reeve/task-store';
+import { findNamedKeys, flattenKeyLimits, LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
+import { withEach } from './pause-actions.ts';
+import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
+import type { RawRate } from './rate-options.ts';
+
+/** Parsed options of `reeve keys set`. */
+export interface RawKeySet extends RawRate {
+  readonly limit?: number | 'none';
+}
+
+interface Key extends RateFields {
+  readonly key: string;
+  readonly limit?: number;
+  readonly heldUntil?: number;
+}
+
+export async function listKeys(context: Context): Promise<ExitCode> {
+  const { output, signal } = context;
+  const [families, rates, holds] = await withReeve(context, (reeve) => {
+    const { connection, layout } = getSession(reeve);
+    return connection.run(
+      (client, request) =>
+        Promise.all([
+          readKeyLimits(client, layout, request),
+          readRateLimits(client, layout, request),
+          new ThrottleReader(client, layout, request).readHolds(),
+        ]),
+      { signal },
+    );
+  });
+  const now = Date.now();
+  const limits = flattenKeyLimits(families);
+  const current = holds.filter(({ until }) => until > now).sort((a, b) => a.until - b.until);
+  const held = new Map(current.map(({ key, until }) => [key, until]));
+  const keys = [...new Set([...limits.keys(), ...rates.key.keys(), ...held.keys()])].sort().map((key): Key => {
+    const [limit, heldUntil] = [limits.get(key), held.get(key)];
+    return {
+      key,
+      ...(limit !== undefined && { limit }),
+      ...toRateFields(rates.key.get(key)),
+      ...(heldUntil && { heldUntil }),
+    };
+  });
+  const columns = [
+    { head: 'KEY', text: ({ key }: Key) => key },
+    { head: 'LIMIT', text: ({ limit }: Key) => String(limit ?? ''), align: 'right' as const },
+    ...rateColumns(keys),
+    {
+      head: 'HELD',
+      text: ({ heldUntil }: Key) => (heldUntil === undefined ? '' : `for ${formatDuration(heldUntil - now)}`),
+    },
+  ];
+  if (output.format === 'json') for (const key of keys) await output.json(key);
+  else if (keys.length > 0) await output.line(renderTable<Key>(columns, keys, output));
+  else output.note('No key has a limit. Set one with "reeve keys set FAMILY --rate 10/s".');
+  return EXIT_CODES.ok;
+}
+
+export async function setKeys(
+  context: Context,
+  names: readonly string[],
+  { limit, ...raw }: RawKeySet,
+): Promise<ExitCode> {
+  if ((limit ?? raw.rate ?? raw.burst) === undefined)
+    throw usageError('No setting was specified', 'Pass --rate or --limit.');
+  const changes = names.map((name) => ({
+    target: checkRateTarget({ kind: 'key', name }),
+    concurrency: limit === undefined ? undefined : { setting: requireLimitSetting(name), limit },
+  }));
+  const { output, signal } = context;
+  return withEach(context, changes, async (client, layout, { target, concurrency }) => {
+    const rate = await updateRate(context, { ...raw, client, layout, target });
+    if (concurrency !== undefined)
+      await limitKeys(client, layout, { ...concurrency, name: target.name, by: localIdentity(), signal });
+    const result = { key: target.name, ...(typeof limit === 'number' && { limit }), ...rate };
+    await output.show(result, () => formatUpdate(target.name, rate));
+  });
+}
+
+export async function releaseKeys(context: Context, names: readonly string[]): Promise<ExitCode> {
+  const { output, signal } = context;
+  for (const name of names) checkRateTarget({ kind: 'key', name });
+  return withEach(context, names, async (client, layout, key) => {
+    const all = await new ThrottleReader(client, layout, { signal }).readHolds();
+    const holds = all.filter((hold) => findNamedKeys(key, [hold.key]).length > 0);
+    await releaseHolds(client, holds, { signal });
+    const done = holds.length === 0 ? 'was not held' : 'released';
+    await output.show({ key, done }, () => `${key}  ${done}`);
+  });
+}
+
+function requireLimitSetting(name: string): string {
+  const setting = toLimitSetting(name);
+  if (setting !== undefined) return setting;
+  throw usageError(`Cannot set a concurrency limit for ${quote(name)}`, LIMIT_NAME_ADVICE);
+}

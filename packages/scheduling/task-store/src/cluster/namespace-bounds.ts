@@ -1,0 +1,34 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { decodeHistoryRecord, decodeNamespace, Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
+import { TaskStoreError } from '../task-store-error.ts';
+import { parseStats, toQuotaFolder, toStatsRead } from './znode-quotas.ts';
+
+/** Reads the bounds of the namespace at `root`. The default namespace has none. */
+export async function readBounds(
+  client: Coordination,
+  root: string,
+  options?: RequestOptions,
+): Promise<NamespaceBounds> {
+  if (namespaceAt(root) === undefined) return {};
+  const { data } = await client.getData(root, options);
+  return data === null ? {} : (decodeNamespace(data).bounds ?? {});
+}
+
+/** Rejects a new worker if the namespace is at its worker bound. @throws TaskStoreError `namespace_full` */
+export async function requireRoomForWorker(client: Coordination, layout: Layout): Promise<void> {
+  const { workers: max } = await readBounds(client, layout.root);
+  if (max === undefined || (await client.getChildren(layout.workers)).length < max) return;
+  const namespace = namespaceAt(layout.root)?.namespace ?? '';
+  throw new TaskStoreError({ code: 'namespace_full', namespace, bound: 'workers', max });
+}
+
+/** Returns the bytes below a root and in its blobs, or undefined if the coordinators do not count them. */
+export async function countedBytes(client: Coordination, root: string): Promise<number | undefined> {
+  const [[stats], [blobs]] = await Promise.all([
+    client.multiRead([toStatsRead(toQuotaFolder(client, root))], { ignoreChroot: true }),
+    client.multiRead([{ op: 'getData', path: new Layout(root).blobs }]),
+  ]);
+  const stored = blobs !== undefined && 'data' in blobs ? decodeHistoryRecord('blobs', blobs.data) : undefined;
+  const bytes = parseStats(stats)?.bytes;
+  return bytes === undefined ? undefined : bytes + (stored?.bytes ?? 0);
+}

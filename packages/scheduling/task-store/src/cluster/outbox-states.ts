@@ -1,0 +1,46 @@
+import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
+import {
+  decodeOutboxZnode,
+  decodeUnique,
+  findValue,
+  type Layout,
+  type OutboxState,
+  type TaskId,
+  toOutboxPaths,
+} from '@reeve/tasks';
+import { listFolders } from '../journals/journal-folders.ts';
+import { readAll, toRecordResult } from '../reads/read-records.ts';
+
+/** Reads what the relays of a namespace have reported, by name. */
+export async function readOutboxes(
+  client: Coordination,
+  layout: Layout,
+  options?: RequestOptions,
+): Promise<readonly OutboxState[]> {
+  const [listed = []] = await listFolders(client, [layout.outboxes], options);
+  if (listed.length === 0) return [];
+  const names = listed.toSorted();
+  const paths = names.map((name) => toOutboxPaths(layout, name)).flatMap((one) => [one.lease, one.report, one.failure]);
+  const found = (await readAll(client, paths, options)).map(toData);
+  return names.map((name, at) => ({
+    name,
+    relay: found[3 * at]?.toString(),
+    report: decodeOutboxZnode('report', found[3 * at + 1]),
+    failure: decodeOutboxZnode('failure', found[3 * at + 2]),
+  }));
+}
+
+/** Returns, for the id of each outbox row, the task that it has joined instead of creating its own. */
+export async function readOutboxJoins(
+  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  rowIds: readonly TaskId[],
+  options?: RequestOptions,
+): Promise<readonly (TaskId | undefined)[]> {
+  const paths = rowIds.map((rowId) => layout.outboxJoin(rowId));
+  const results = await readAll(client, paths, options);
+  return results.map((result) => findValue(toRecordResult('unique', result, decodeUnique))?.taskId);
+}
+
+function toData(result: ReadResult): Buffer | null {
+  return 'data' in result ? result.data : null;
+}

@@ -1,0 +1,92 @@
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import {
+  buildCancellation,
+  type Cancellation,
+  decodeCancellation,
+  decodeCanceller,
+  decodeStatus,
+  encodeCancellation,
+  findStandingCancellation,
+  findValue,
+  isStopRequest,
+  isWorkflow,
+  type Layout,
+  type TaskId,
+  type TaskSpec,
+  toCascadeReason,
+} from '@reeve/tasks';
+import { readOutlines } from '../reads/read-pages.ts';
+import { readAll, toRecordResult } from '../reads/read-records.ts';
+
+/** Reads a task's cancellation request. Returns undefined if there is none. */
+export async function readCancellation(
+  client: Coordination,
+  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
+): Promise<Cancellation | undefined> {
+  const [result] = await readAll(client, [layout.cancel(taskId)]);
+  return toCancellation(result);
+}
+
+/** Decodes a cancellation request. Returns undefined if there is none. */
+export function toCancellation(result: ReadResult | undefined): Cancellation | undefined {
+  if (result?.ok !== true) return undefined;
+  const found = toRecordResult('cancellation', result, decodeCancellation);
+  // A request without details has no data.
+  return found.kind === 'found' ? found.value : {};
+}
+
+/**
+ * Reads the requests that finished tasks have left. One `isNeeded` if only it records a cascade, because the task finished
+ * before its worker received it. It then stays until the task is deleted or retried.
+ */
+export async function readFinishedRequests(
+  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  taskIds: readonly TaskId[],
+  options?: RequestOptions,
+): Promise<ReadonlyMap<TaskId, { readonly isNeeded: boolean; readonly version: number }>> {
+  const paths = taskIds.flatMap((taskId) => [layout.cancel(taskId), layout.status(taskId)]);
+  const results = await readOutlines(client, paths, options);
+  return new Map(
+    taskIds.map((taskId, at) => {
+      const request = results[2 * at];
+      const status = findValue(toRecordResult('status', results[2 * at + 1], decodeStatus));
+      const isRecorded = status !== undefined && findStandingCancellation(status, undefined)?.cascade === true;
+      const isNeeded = toCancellation(request)?.cascade === true && !isRecorded;
+      return [taskId, { isNeeded, version: request !== undefined && 'stat' in request ? request.stat.version : 0 }];
+    }),
+  );
+}
+
+/**
+ * Returns the write that creates a request, or adds `force` or `cascade` to the existing one, if any is needed. The first
+ * canceller stands, unless it has only stopped a nested workflow.
+ */
+export function planCancelRequest(
+  path: string,
+  wanted: Cancellation,
+  existing: ReadResult | undefined,
+): readonly TransactionPart[] {
+  if (existing === undefined || !('stat' in existing)) {
+    return [{ op: 'create', path, data: Object.keys(wanted).length === 0 ? null : encodeCancellation(wanted) }];
+  }
+  const current = toCancellation(existing) ?? {};
+  const isReplaced = isStopRequest(current) && !isStopRequest(wanted);
+  const merged = isReplaced ? wanted : buildCancellation(decodeCanceller(current), { ...wanted, ...current });
+  if (!isReplaced && merged.force === current.force && merged.cascade === current.cascade) return [];
+  return [{ op: 'setData', path, data: encodeCancellation(merged), version: existing.stat.version }];
+}
+
+/** Returns the request of a child that is cancelled with its parent. It inherits `by`, `force` and `cascade`. */
+export function toChildCancellation(
+  parent: { readonly taskId: TaskId; readonly cancellation: Cancellation },
+  child: TaskSpec,
+): Cancellation {
+  const { by, force, cascade } = parent.cancellation;
+  return buildCancellation('parent', {
+    ...(by !== undefined && { by }),
+    reason: toCascadeReason(parent.taskId),
+    ...(force && { force }),
+    // `force` skips the clean-up in which a workflow cancels its steps.
+    ...((cascade || (force && isWorkflow(child))) && { cascade: true as const }),
+  });
+}

@@ -1,0 +1,4 @@
+import { serviceKinds } from '@reeve/testkit';
+import { describeRecipesUnderFaults } from '../conformance/conformance.ts';
+
+describeRecipesUnderFaults(serviceKinds.apache);

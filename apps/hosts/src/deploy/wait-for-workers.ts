@@ -1,9 +1,9 @@
+import { formatDuration } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { CliError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { withFleets } from '@reeve/command/fleet-access';
-import { formatDuration } from '@reeve/command/input/duration';
 import { interruptible } from '@reeve/command/processes/interruptible';
 
 const POLL_MS = 500;

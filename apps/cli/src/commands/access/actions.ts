@@ -3,7 +3,7 @@ import { isRole, maskIdentity, ROLE_MEANINGS, ROLES, type Role } from '@reeve/ac
 import type { NamespaceAccess } from '@reeve/command/access/each-namespace';
 import { withAccess } from '@reeve/command/access/with-access';
 import { quote, usageError } from '@reeve/command/cli-error';
-import type { Context } from '@reeve/command/context';
+import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPayload } from '@reeve/command/input/json-input';
 import { parseRoleHolder } from '@reeve/command/input/role-holder';

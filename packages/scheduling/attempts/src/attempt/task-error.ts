@@ -185,7 +185,7 @@ function readCode(error: unknown): string | undefined {
 }
 
 /** The members of an `AggregateError`, or the two errors of a `SuppressedError` in the order in which they were thrown. */
-export function readMembers(error: unknown): readonly unknown[] {
+function readMembers(error: unknown): readonly unknown[] {
   if (isSuppression(error)) return [read(error, 'suppressed'), read(error, 'error')];
   const errors = read(error, 'errors');
   return !types.isProxy(errors) && Array.isArray(errors) ? errors : [];

@@ -16,7 +16,7 @@ export interface HookFailure {
 }
 
 /** An `onStart` hook threw or timed out. */
-export class StartHookError extends CodedError<{ readonly code: 'start_hook_failed' }> {}
+class StartHookError extends CodedError<{ readonly code: 'start_hook_failed' }> {}
 
 /** Calls the hooks of the worker definitions in one process. */
 export class WorkerHooks {

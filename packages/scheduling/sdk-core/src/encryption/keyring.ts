@@ -45,7 +45,7 @@ export const CHECK_LABEL = 'reeve check';
 export const CHECK_BYTES = 6;
 
 export const KEY_FILE_VARIABLE = 'REEVE_ENCRYPTION_KEY_FILE';
-export const KEY_ID_VARIABLE = 'REEVE_ENCRYPTION_KEY_ID';
+const KEY_ID_VARIABLE = 'REEVE_ENCRYPTION_KEY_ID';
 
 const FOUND_MS = 9_000;
 const MISSING_MS = 1_000;

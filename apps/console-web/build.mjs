@@ -9,11 +9,21 @@ const sources = 'apps/console-web/src';
 const [, , folder = 'dist/pages', metafilePath] = process.argv;
 
 // When npm installs from a git repository, workspace packages are neither compiled nor linked.
-const packages = ['apps/console', 'packages/foundation/base', 'packages/scheduling/sdk', 'packages/scheduling/tasks'];
+const packages = [
+  'apps/console',
+  'packages/foundation/base',
+  'packages/scheduling/sdk-core',
+  'packages/scheduling/tasks',
+];
 const alias = Object.fromEntries(
   packages.flatMap((directory) => {
     const { name, exports } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8'));
-    return Object.entries(exports).map(([subpath, { source }]) => [join(name, subpath), join(root, directory, source)]);
+    // An alias also applies to the paths below it, so a pattern needs only its directory.
+    const toPath = (...parts) => join(...parts).replace(/.\*.*/, '');
+    return Object.entries(exports).map(([subpath, { source }]) => [
+      toPath(name, subpath),
+      toPath(root, directory, source),
+    ]);
   }),
 );
 

@@ -12,7 +12,7 @@ export * from '@reeve/attempts/handler/stall-watch';
 export { type LogRecord, writeToWorkerLog } from '@reeve/attempts/handler/task-logger';
 export type { Journal, LoadedJournal, WaitConditions } from '@reeve/attempts/journal/journal';
 export type { ReplayHooks } from '@reeve/durable/engine/durable-attempt';
-export type { Pace } from '@reeve/durable/engine/replay';
+export type { Pace } from '@reeve/durable/engine/durable-pass';
 export * from '@reeve/durable/hosts/run-handler';
 export * from '@reeve/durable/hosts/run-options';
 export * from '@reeve/durable/hosts/worker-hooks';

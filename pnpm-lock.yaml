@@ -878,6 +878,9 @@ importers:
       node-forge:
         specifier: 2.0.1
         version: 2.0.1
+      tar:
+        specifier: 7.5.24
+        version: 7.5.24
       yaml:
         specifier: 2.9.1
         version: 2.9.1

@@ -16,7 +16,7 @@ ssh root@10.0.0.8 'set -e; cd /; bin=$(ls -d /usr/lib/postgresql/*/bin | tail -n
 describeMachines('reeve cluster', () => {
   test('with PostgreSQL, large values survive the loss of a host, and its successor runs history', async () => {
     const network = await Network.start();
-    await network.run(`npm install reeve\n${START_POSTGRES}
+    await network.run(`npm install ~/reeve-2.0.0.tgz\n${START_POSTGRES}
       npx reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --database 'postgres://postgres@10.0.0.8/postgres?sslmode=disable'
       npx reeve cluster apply cluster; ${LOG_IN}\n${DEPLOY_LEDGER}\n${SUBMIT_LARGE}`);
     await network.run(`destroy 10.0.0.1; switch-on d 10.0.0.4\n${RUN_LARGE}
@@ -28,7 +28,7 @@ describeMachines('reeve cluster', () => {
 
   test('an upgrade renews the ACLs of every namespace', async () => {
     const network = await Network.start();
-    await network.run(`npm install reeve; npx reeve init cluster --hosts 10.0.0.1
+    await network.run(`npm install ~/reeve-2.0.0.tgz; npx reeve init cluster --hosts 10.0.0.1
       npx reeve cluster apply cluster; ${LOG_IN}
       npx reeve namespaces create team; npx reeve znode create /reeve/namespaces/team/open`);
     const check = async () => JSON.parse(await network.run('npx reeve -n team access check world:anyone --json'));
@@ -39,7 +39,7 @@ describeMachines('reeve cluster', () => {
 
   test('on one host, a restart also replaces the fleet workers, and leaves nothing to apply', async () => {
     const network = await Network.start();
-    await network.run(`npm install reeve; npx reeve init cluster --hosts 10.0.0.1
+    await network.run(`npm install ~/reeve-2.0.0.tgz; npx reeve init cluster --hosts 10.0.0.1
       npx reeve cluster apply cluster; ${LOG_IN}\n${DEPLOY_LEDGER}`);
     const readPid = async () => JSON.parse(await network.run('npx reeve hosts list --json')).agent.workers[0].pid;
     const before = await readPid();

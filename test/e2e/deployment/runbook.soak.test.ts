@@ -25,7 +25,7 @@ const firstFailure = procedures.findIndex(({ title }) => title === 'Replace a ma
 
 /** A cluster as version 1.2 set it up, with options in its environment files. */
 const SEPARATE_UNITS = `a=10.0.0.1 b=10.0.0.2 c=10.0.0.3
-npm install reeve
+npm install ~/reeve-2.0.0.tgz
 npx reeve init cluster --hosts $a,$b,$c
 sed -i 's/^REEVE_HISTORY_OPTIONS="/&--blobs disk /' cluster/*/history.env
 rm -r cluster/prometheus_config cluster/10.*/{reeve.yaml,reeve.service,serve.env,metrics.token,*.auth}
@@ -33,7 +33,7 @@ for host in $a $b $c; do
   echo 'REEVE_AGENT_OPTIONS="--label zone=a"' >> cluster/$host/agent.env
   ssh root@$host '
     set -e
-    npm install --prefix /opt/reeve/earlier reeve
+    npm install --prefix /opt/reeve/earlier ~/reeve-2.0.0.tgz
     ln -sfn earlier /opt/reeve/current
     cd /opt/reeve/current/node_modules/reeve/deploy/systemd
     systemd-sysusers $PWD/users.conf

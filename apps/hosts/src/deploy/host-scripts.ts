@@ -18,15 +18,18 @@ const LOG_LINES = 15;
 const NODE_MAJOR_MIN = 26;
 
 /** Installs the version beside any others, and the users. A running service is not affected. */
-export function installSoftware(version: string): Script {
+export function installSoftware(version: string, tarball: Buffer): Script {
   const prefix = `/opt/reeve/${version}`;
+  const file = `${prefix}.new/reeve-${version}.tgz`;
   const lines = `command -v npm >/dev/null || { echo "install Node.js ${NODE_MAJOR_MIN} or newer, with npm" >&2; exit 1; }
 node -e 'process.exit(parseInt(process.versions.node) >= ${NODE_MAJOR_MIN} ? 0 : 1)' ||
   { echo "Node.js $(node --version) is too old; install ${NODE_MAJOR_MIN} or newer" >&2; exit 1; }
 umask 022
 if [ ! -d ${prefix} ]; then
   rm -rf ${prefix}.new
-  npm install --prefix ${prefix}.new reeve@${version}
+  mkdir -p ${prefix}.new
+  ${print(tarball)} > ${file}
+  npm install --prefix ${prefix}.new ${file}
   mv ${prefix}.new ${prefix}
 fi
 systemd-sysusers ${prefix}/node_modules/reeve/deploy/systemd/users.conf`;

@@ -26,6 +26,7 @@ import {
   START,
   stopService,
 } from './host-scripts.ts';
+import { packOwnPackage } from './own-package.ts';
 
 /** A coordinator reloads its certificates within a second. */
 const RELOAD_MS = 2_000;
@@ -42,10 +43,12 @@ export async function prepareHosts(deployment: Deployment, hosts: readonly Host[
 /** Installs the software beside the one in use, after which the hosts can list backups. */
 export async function installVersion(deployment: Deployment, hosts: readonly Host[]): Promise<void> {
   const { version } = deployment.options;
+  let tarball: Buffer | undefined;
   for (const host of hosts.filter(({ state }) => state.version !== version || !state.isActive)) {
+    tarball ??= await packOwnPackage();
     if (host.state.version !== version)
       await deployment.report(host.address, 'installing', `installing Reeve ${version}`);
-    await deployment.run(host, installSoftware(version));
+    await deployment.run(host, installSoftware(version, tarball));
   }
 }
 

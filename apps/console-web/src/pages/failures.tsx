@@ -12,7 +12,7 @@ import { address, type Filter, navigate, tasksHref, toQuery } from '../data/addr
 import { findLimit, may, mayOpen } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
 import { useClusterQuery, useQuery } from '../data/use-query.ts';
-import { useReplaced } from '../data/use-replaced.ts';
+import { useRetryOffer } from '../data/use-retry-offer.ts';
 
 const PERIODS = [
   ['1h', 'Last hour'],
@@ -142,8 +142,8 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
   };
   const failed = { state: FINAL_FAILURES, ...group, finishedSince: range };
   const retrying = { state: ['waiting', 'running'], ...group };
-  const replaced = useReplaced(failed, retryable);
-  const offered = replaced === undefined ? 0 : retryable - replaced;
+  const { offered, replaced, skipped } = useRetryOffer(failed, retryable);
+  const openRetry = () => pendingChange.set({ do: 'retry', filter: failed });
   return (
     <li>
       <p class="amount">
@@ -153,7 +153,7 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
         {again > 0 && (
           <span>{tasks === 0 ? 'retrying' : <a href={tasksHref(retrying)}>{numberText(again)} retrying</a>}</span>
         )}
-        {Boolean(replaced) && <span>{replaced} already retried</span>}
+        {replaced > 0 && <span>{replaced} already retried</span>}
         {archived > 0 && <span>{numberText(archived)} archived</span>}
       </p>
       <div class="summary">
@@ -186,9 +186,14 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
             look="primary"
             data-key="r"
             label={`Retry ${numberText(offered)}: ${work}, ${error.message}`}
-            onClick={() => pendingChange.set({ do: 'retry', filter: failed })}
+            onClick={openRetry}
           >
             Retry <Count of={offered} />…
+          </GuardedButton>
+        )}
+        {offered === 0 && skipped > 0 && (
+          <GuardedButton queues="any" label={`Review retry: ${work}, ${error.message}`} onClick={openRetry}>
+            Review retry…
           </GuardedButton>
         )}
         {handler !== undefined && (

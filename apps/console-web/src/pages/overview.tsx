@@ -10,6 +10,7 @@ import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText, numberText, rateText } from '../components/text/format.ts';
 import { Icon } from '../components/text/icon.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { type Filter, tasksHref, toQuery } from '../data/address.ts';
 import { canDismiss, type DismissedProblems, isDismissed, withoutResolved } from '../data/dismissed-problems.ts';
 import { overview } from '../data/live.ts';
@@ -75,14 +76,16 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
         <Icon name={severity === 'error' ? 'failed' : 'warning'} />
       </span>
       <div class="summary">
-        <p>{message}</p>
+        <p>
+          <Explanation text={message} />
+        </p>
         <p class="detail">
           {since !== undefined && (
             <>
               Since <Time at={since} />
             </>
           )}
-          {advice !== undefined && `${since === undefined ? '' : '. '}${advice}`}
+          {advice !== undefined && <Explanation text={`${since === undefined ? '' : '. '}${advice}`} />}
         </p>
       </div>
       <div class="row-actions">

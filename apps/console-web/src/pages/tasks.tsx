@@ -4,6 +4,7 @@ import { useRef, useState } from 'preact/hooks';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
+import { SearchScope } from '../components/layout/search.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { mayChange, TaskTable } from '../components/tables/task-table.tsx';
 import { useSelection } from '../components/tables/use-selection.ts';
@@ -133,6 +134,11 @@ function NoTasks({ filter }: { readonly filter: Filter }) {
   const { [narrowest]: value, ...rest } = filter;
   return (
     <Empty title="No tasks match this filter">
+      {filter.search !== undefined && (
+        <p>
+          <SearchScope />
+        </p>
+      )}
       <a class="button" href={tasksHref(rest)}>
         Remove {narrowest}: {[value].flat().join(', ')}
       </a>{' '}

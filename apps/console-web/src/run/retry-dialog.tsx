@@ -94,7 +94,7 @@ interface CallsProps {
 function Calls({ taskId, intro, calls }: CallsProps) {
   if (calls.length === 0) return null;
   const others = calls.slice(NAMED_MAX);
-  const succeeded = others.filter(({ state }) => state === 'succeeded').length;
+  const succeeded = others.filter(({ state, undone }) => state === 'succeeded' && !undone).length;
   return (
     <>
       <p>{intro}</p>
@@ -102,7 +102,7 @@ function Calls({ taskId, intro, calls }: CallsProps) {
         {calls.slice(0, NAMED_MAX).map((call) => (
           <li key={`${call.taskId} ${call.name}`}>
             <strong>{call.name}</strong> {call.renewed && '(new key) '}
-            {call.state === 'succeeded' && 'has already succeeded '}
+            {call.undone ? 'was undone ' : call.state === 'succeeded' && 'has already succeeded '}
             {call.taskId !== taskId && <a href={`/tasks/${call.taskId}`}>in a child task</a>}
           </li>
         ))}

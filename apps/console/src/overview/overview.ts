@@ -34,7 +34,7 @@ export function surveyIndex(sources: OverviewSources): Overview {
   const waiting = toWaitingGroups(kinds, open, cluster);
   const survey = { tasks, counts: 'exact', queues, waiting, isSampled: false } as const;
   const { primary, masters, workers, slots, busySlots, reasons } = buildOverview(cluster, survey, now);
-  const failures = failuresSince(index.rows, { since: now - FAILURES_MS, now });
+  const failures = failuresSince(index.rows, { since: now - FAILURES_MS, now, withoutTags: true });
   const { rates } = index;
   return {
     at: now,

@@ -22,6 +22,8 @@ export interface PlannedCall extends Pick<Call, 'name' | 'kind' | 'state'> {
   readonly childId?: TaskId;
   /** Set if it gets a new idempotency key, or a new task. Any other child that has not succeeded resumes under its id. */
   readonly renewed?: true;
+  /** Set if its undo has completed, so that its work no longer stands. */
+  readonly undone?: true;
 }
 
 interface AcceptedRetry {
@@ -185,7 +187,7 @@ function toCut({ seeds, starts, repeated, failuresFrom, keep, force }: Decisions
 
 function describe(taskId: TaskId, calls: readonly Call[], isRenewed?: (call: Call) => boolean): PlannedCall[] {
   return calls.map((call) => {
-    const { name, kind, state, task } = call;
+    const { name, kind, state, task, undo } = call;
     return {
       taskId,
       name,
@@ -193,6 +195,7 @@ function describe(taskId: TaskId, calls: readonly Call[], isRenewed?: (call: Cal
       state,
       ...(task && { childId: task.taskId }),
       ...(isRenewed?.(call) && { renewed: true }),
+      ...(undo === 'done' && { undone: true }),
     };
   });
 }

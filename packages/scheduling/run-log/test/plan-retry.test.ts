@@ -31,6 +31,13 @@ const ship = { name: 'ship', state: 'failed', thrown: true } as const;
 const card = { name: 'card', state: 'failed' } as const;
 
 describe('planRetry()', () => {
+  test('marks a call as undone only once its undo has completed', () => {
+    const family = inTurn([{ name: 'log' }, { name: 'reserve', undo: 'begun' }, { name: 'charge', undo: 'done' }]);
+    const planned = planRetry(family, { fresh: true, force: true });
+    const calls = planned.refused === undefined ? planned.discard : [];
+    expect(calls.map(({ undone }) => undone)).toEqual([undefined, undefined, true]);
+  });
+
   test.each<[string, readonly Given[], RetryRequest, string]>([
     ['renews an undone charge', [{ name: 'charge', undo: 'done' }, ship], {}, 'reopen charge*; discard ship'],
     ['counts an undo that has begun', [{ name: 'charge', undo: 'begun' }, ship], {}, 'reopen charge*; discard ship'],

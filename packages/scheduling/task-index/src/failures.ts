@@ -1,7 +1,7 @@
 import type { TaskId } from '@reeve/tasks';
 import type { Cause, ErrorCause } from './cause.ts';
 import type { IndexRows } from './columns/index-rows.ts';
-import { RowSample, sharedTags } from './columns/shared-tags.ts';
+import { sharedTags } from './columns/shared-tags.ts';
 import { type Place, PlaceCounts } from './place-counts.ts';
 import type { IndexFilter } from './search/index-filter.ts';
 import { cellMask, inCells, selectRows } from './search/row-filter.ts';
@@ -20,7 +20,7 @@ export interface FailureGroup {
   readonly firstAt?: number;
   readonly lastAt?: number;
   readonly latest: TaskId;
-  /** Attributes that nearly all these failures share, and the handler's successes do not. */
+  /** Attributes that all these failures share, and the handler's successes do not. */
   readonly common: Place & { readonly tag?: string };
   /** Finished tasks in each of 24 equal intervals of the queried period, oldest first. */
   readonly timeline: readonly number[];
@@ -41,7 +41,7 @@ interface Tally {
   firstAt: number;
   lastAt: number;
   latest: number;
-  readonly sample: RowSample;
+  readonly failed: number[];
   readonly timeline: number[];
 }
 
@@ -52,6 +52,8 @@ export interface FailuresAsked {
   readonly filter?: IndexFilter;
   /** Divides failed commands by their output, and quotes it. */
   readonly byOutput?: boolean;
+  /** Leaves out `common.tag`, for which the tags of all successes may have to be read. */
+  readonly withoutTags?: boolean;
 }
 
 /** Groups the failures since a given time by cause, most frequent first. */
@@ -60,7 +62,7 @@ export function failuresSince(rows: IndexRows, query: FailuresAsked): readonly F
   const { tallies, counted } = tallyFailures(rows, query, works);
   if (tallies.length === 0) return [];
   const successes = successesByWork(rows, new Set(tallies.map(({ work }) => work)), works);
-  const tags = sharedTags(rows, tallies, works);
+  const tags = query.withoutTags ? [] : sharedTags(rows, tallies, works);
   return tallies.map((tally, at) => {
     const failures = new PlaceCounts(rows, tally.cells, counted);
     const tag = tags[at];
@@ -103,7 +105,7 @@ function tallyFailures(
       if (counted[number] === 0) begin(number);
       counted[number] = (counted[number] as number) + 1;
       const tally = tallies[ofCell[number] as number] as Tally;
-      tally.sample.add(row);
+      tally.failed.push(row);
       if (hasEnded) addFinished(tally, { row, endedAt, part: ((endedAt - since) * TIMELINE_INTERVALS) / spanMs });
       else addRetrying(tally, row);
     }
@@ -133,9 +135,9 @@ function addFinished(tally: Tally, { row, endedAt, part }: { row: number; endedA
 }
 
 function emptyTally(work: number, cause: Cause): Tally {
-  const [timeline, sample] = [new Array<number>(TIMELINE_INTERVALS).fill(0), new RowSample()];
+  const timeline = new Array<number>(TIMELINE_INTERVALS).fill(0);
   const firstAt = Number.POSITIVE_INFINITY;
-  return { work, cause, cells: [], tasks: 0, again: 0, firstAt, lastAt: 0, latest: 0, sample, timeline };
+  return { work, cause, cells: [], tasks: 0, again: 0, firstAt, lastAt: 0, latest: 0, failed: [], timeline };
 }
 
 function toGroup(rows: IndexRows, tally: Tally, common: FailureGroup['common']): FailureGroup {

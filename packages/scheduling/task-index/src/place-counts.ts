@@ -1,5 +1,5 @@
 import type { IndexRows } from './columns/index-rows.ts';
-import { COMMON_SHARE, SUCCESS_SHARE } from './columns/shared-tags.ts';
+import { SUCCESS_SHARE } from './columns/shared-tags.ts';
 
 /** The host, release or queue that a set of tasks has in common. */
 export interface Place {
@@ -24,11 +24,11 @@ export class PlaceCounts {
     this.#tasks = tasks;
   }
 
-  /** Returns the attributes shared by nearly all of these failures but under half of the successes: likely causes. */
+  /** Returns the attributes shared by all of these failures but under half of the successes: likely causes. */
   apartFrom(successes: PlaceCounts | undefined): Place {
     if (successes === undefined) return {};
     const shared = PARTS.flatMap((part) => {
-      const [value] = [...this.#getShares(part)].find(([, share]) => share >= COMMON_SHARE) ?? [];
+      const [value] = [...this.#getShares(part)].find(([, share]) => share === 1) ?? [];
       const isRare = value !== undefined && (successes.#getShares(part).get(value) ?? 0) < SUCCESS_SHARE;
       return isRare ? [[part, value]] : [];
     });

@@ -474,7 +474,8 @@ test.each(['from the result', 'from the worker'])(
     if (released === 'from the worker') index.learnRelease('w7', '4f2a');
     const again = idOf(99);
     index.submitted(again);
-    index.learnSpec(again, specOf('resize', { retry: { attemptsMax: 3, backoffMs: 1, backoffMaxMs: 1 } }));
+    const retry = { attemptsMax: 3, backoffMs: 1, backoffMaxMs: 1 };
+    index.learnSpec(again, specOf('resize', { retry, tags: { format: 'tiff' } }));
     index.released(again);
     index.takeUnread(100);
     const lastError = { code: 'handler_failed', message: 'no space: 99' };
@@ -493,6 +494,31 @@ test.each(['from the result', 'from the worker'])(
     expect(group?.timeline.at(-1)).toBe(40);
   },
 );
+
+describe('the common attributes of failures', () => {
+  /** Tasks 0 to 399 fail, and tasks 400 to 799 succeed. */
+  function findCommon(customerOf: (number: number) => string) {
+    const index = new TaskIndex();
+    for (let number = 0; number < 800; number += 1) {
+      const [taskId, customer] = [idOf(number), customerOf(number)];
+      const place = { workerId: customer, host: customer };
+      index.submitted(taskId);
+      index.learnSpec(taskId, specOf('bill', { tags: { customer } }));
+      index.ended(taskId, number < 400 ? failed('declined', place) : endOf('succeeded', place));
+    }
+    return failuresSince(index.rows, { since: NOW - 1, now: NOW + 1 })[0]?.common;
+  }
+
+  test.each<[string, (number: number) => boolean, boolean]>([
+    ['a quarter of the failures, in rotation', (number) => number < 400 && number % 4 === 0, false],
+    ['all failures but one', (number) => number < 400 && number !== 201, false],
+    ['all failures, and three quarters of the successes', (number) => number < 400 || number % 4 !== 0, false],
+    ['all failures, and a quarter of the successes', (number) => number < 400 || number % 4 === 0, true],
+  ])('count every task: %s', (_, isAcme, isCommon) => {
+    const common = findCommon((number) => (isAcme(number) ? 'acme' : 'globex'));
+    expect(common).toEqual(isCommon ? { host: 'acme', tag: 'customer=acme' } : {});
+  });
+});
 
 test('a survey separates ready from delayed tasks', () => {
   const index = new TaskIndex();

@@ -80,11 +80,11 @@ test('every change that the pages can make has a row in the table of actions', (
     );
   });
 
-  test('the retry dialog lists the succeeded work that runs again', async () => {
+  test('the retry dialog tells undone work from succeeded work that runs again', async () => {
     const { page, open, finish, reeve } = stage;
     await open(`/tasks/${await finish('order', 'undone')}`);
     await fillDialog(page, 'Retry from step…');
-    await expectText('charge (new key) has already succeeded');
+    await expectText('charge (new key) was undone');
     const steps = { send: { each: { $from: 'input' }, task: { handler: 'count' } } };
     const run = await reeve.workflows.submit(
       'fan',

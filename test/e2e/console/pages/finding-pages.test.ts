@@ -75,6 +75,9 @@ async function fail(error: string, ageMs = 0): Promise<TaskId> {
     }
     await search(page, 'state:failed state:succeeded');
     await expectCount(page.locator('tr[data-task]'), 6);
+    await search(page, 'card declined');
+    await page.getByText('Error messages are not searched').getByRole('link', { name: 'Failures by cause' }).click();
+    await expectValue(page, 'location.pathname', '/failures');
     await search(page, 'state:asleep');
     await page.getByText('Unknown state "asleep"').waitFor();
   });

@@ -195,7 +195,7 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await expectFlawless(page, ['color-contrast']);
     await expectCount(page.getByText('\u202e'), 0);
     await page.getByRole('link', { name: 'Failures' }).click();
-    await page.getByRole('button', { name: /^Retry 2: reversed/ }).click();
+    await page.getByRole('button', { name: /^Retry 1: reversed/ }).click();
     await page.getByText('1 task replaced by a rerun').waitFor();
     await page.getByRole('heading', { name: 'Retry 1 task?' }).waitFor();
     const preview = await it.ask('/tasks/change', { do: 'retry', filter: { handler: 'reversed' }, dryRun: true });

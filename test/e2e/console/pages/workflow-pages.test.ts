@@ -63,7 +63,12 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
   });
 
   test('a bulk retry asks what to do with a workflow whose clean-up has run', async () => {
-    const page = await open('/tasks?state=failed');
+    const page = await open('/failures');
+    await page
+      .getByRole('button', { name: /^Review retry/ })
+      .first()
+      .waitFor();
+    await page.goto(new URL('/tasks?state=failed', it.link).href);
     await page.getByRole('button', { name: 'Retry all…' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Retry 0 tasks?').waitFor();

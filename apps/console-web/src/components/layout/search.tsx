@@ -1,4 +1,5 @@
 import type { TaskPage } from '@reeve/console/answers';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { address, navigate, tasksHref, toQuery } from '../../data/address.ts';
 import { request } from '../../data/api.ts';
@@ -11,7 +12,7 @@ export const TASK_ID_PATTERN = /[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}
 
 /** Searches tasks. See `search-syntax.ts`. */
 export function Search() {
-  const [notice, setNotice] = useState('');
+  const [notice, setNotice] = useState<ComponentChildren>('');
   useEffect(() => address.follow(() => setNotice('')), []);
   const find = async (event: SubmitEvent) => {
     event.preventDefault();
@@ -21,7 +22,15 @@ export function Search() {
     const href = text === '' ? '/tasks' : await search(text);
     // The user kept typing, so this result is stale.
     if (input.value !== typed) return;
-    setNotice(href === undefined ? `No results for "${text}"` : '');
+    setNotice(
+      href === undefined ? (
+        <>
+          No results for "{text}". <SearchScope />
+        </>
+      ) : (
+        ''
+      ),
+    );
     if (href === undefined) return;
     input.value = '';
     input.blur();
@@ -45,6 +54,14 @@ export function Search() {
         </span>
       </form>
     </search>
+  );
+}
+
+export function SearchScope() {
+  return (
+    <>
+      Error messages are not searched: see <a href="/failures">Failures by cause</a>.
+    </>
   );
 }
 

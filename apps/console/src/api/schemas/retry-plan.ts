@@ -11,6 +11,7 @@ export const plannedCall = z
     state: z.enum(['open', 'succeeded', 'failed', 'interrupted']),
     childId: z.string().optional(),
     renewed: z.literal(true).optional().describe('It gets a new idempotency key, or a new task.'),
+    undone: z.literal(true).optional().describe('Its undo has completed, so its work no longer stands.'),
   })
   .meta({ id: 'PlannedCall' });
 

@@ -139,7 +139,7 @@ const failureCause = z
         queue: z.string().optional(),
         tag: z.string().optional(),
       })
-      .describe('Attributes shared by nearly all of these failures, but not by the successes of the same handler.'),
+      .describe('Attributes shared by all of these failures, but by under half of the successes of the same handler.'),
     timeline: z.array(count).describe('Failures in equal intervals between "since" and "at".'),
   })
   .meta({ id: 'FailureCause' });

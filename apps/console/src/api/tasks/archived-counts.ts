@@ -52,7 +52,10 @@ export async function countWithArchived(context: Context, filter: IndexFilter, n
 }
 
 /** Groups the failures in the index and the newest ones in history. */
-export async function groupFailuresWithArchived(context: Context, { filter, ...asked }: Required<FailuresAsked>) {
+export async function groupFailuresWithArchived(
+  context: Context,
+  { filter, ...asked }: Required<Omit<FailuresAsked, 'withoutTags'>>,
+) {
   const { since } = asked;
   // Rounded, so that requests for a period up to now share a read.
   const sample = await readSample(context, { ...filter, finishedSince: since - (since % 60_000) }, FAILURES);

@@ -50,7 +50,7 @@ export class RetryScope {
   readonly #skippedOnce = new TaskIdList();
   /** Tasks that have a rerun. */
   readonly #originals = new Set<TaskId>();
-  /** The calls that have succeeded, and that the flags repeat. */
+  /** The calls that have succeeded and are not undone, and that the flags repeat. */
   readonly #repeated = new NameTally();
   readonly #stepNames = new Set<string>();
   #hasMatch = false;
@@ -195,7 +195,9 @@ export class RetryScope {
       const { reopen, discard } = accepted.plan;
       const repeated = repeatsWork(this.#flags) ? [...reopen, ...discard] : [];
       this.#repeated.add(
-        repeated.flatMap(({ name, kind, state }) => (state === 'succeeded' && kind !== 'gate' ? name : [])),
+        repeated.flatMap(({ name, kind, state, undone }) =>
+          state === 'succeeded' && !undone && kind !== 'gate' ? name : [],
+        ),
       );
       return undefined;
     } catch (error) {

@@ -2,83 +2,71 @@ import { selectRows } from '../search/row-filter.ts';
 import { decodeTags, encodeTag } from '../search/tag-text.ts';
 import type { IndexRows } from './index-rows.ts';
 
-/** An attribute is common to a group if at least this share of it has the attribute. */
-export const COMMON_SHARE = 0.95;
 /** An attribute explains nothing if at least this share of the successes has it too. */
 export const SUCCESS_SHARE = 0.5;
-/** A sample holds between this many rows and twice as many. */
-const SAMPLE = 32;
 /** Smaller groups may share a tag by coincidence. */
 const TASKS_MIN = 5;
 
-/** An evenly spaced sample of a stream of rows. */
-export class RowSample {
-  rows: readonly number[] = [];
-  #seen = 0;
-  /** The sampling interval, a power of two. */
-  #step = 1;
-
-  add(row: number): void {
-    const isTaken = (this.#seen & (this.#step - 1)) === 0;
-    this.#seen += 1;
-    if (!isTaken) return;
-    this.rows = [...this.rows, row];
-    if (this.rows.length < 2 * SAMPLE) return;
-    this.rows = this.rows.filter((_, at) => at % 2 === 0);
-    this.#step *= 2;
-  }
-}
-
-/** A failure group's sample, and the number of its handler or program. */
+/** A failure group's rows, and the number of its handler or program. */
 interface FailedRows {
-  readonly sample: RowSample;
+  readonly failed: readonly number[];
   readonly work: number;
 }
 
+/** The successes of a handler or program, and how many of them have each encoded tag. */
+interface Successes {
+  all: number;
+  readonly tags: { readonly tag: string; having: number }[];
+}
+
 /**
- * Returns, for each group, a tag that nearly all of its tasks have but under half of the same handler's successes do: a
- * likely cause. Works on samples.
+ * Returns, for each group, a tag that all of its tasks have but under half of the same handler's successes do: a likely
+ * cause. It counts every task, because tags that rotate can mislead a sample.
  */
 export function sharedTags(
   rows: IndexRows,
   groups: readonly FailedRows[],
   works: Uint16Array,
 ): readonly (string | undefined)[] {
-  const tagShare = (sample: RowSample | undefined, tag: string) => {
-    const having = sample?.rows.filter((row) => rows.tags.at(row)?.includes(tag)) ?? [];
-    return having.length / (sample?.rows.length ?? 1);
-  };
-  const shared = groups.map(({ sample }) => {
-    const [first = -1] = sample.rows;
-    const tags = sample.rows.length < TASKS_MIN ? {} : decodeTags(rows.tags.at(first) ?? '');
-    return Object.entries(tags).filter(([name, value]) => tagShare(sample, encodeTag(name, value)) >= COMMON_SHARE);
-  });
-  const asked = groups.filter((_, at) => (shared[at]?.length ?? 0) > 0).map(({ work }) => work);
-  const successes = asked.length === 0 ? new Map<number, RowSample>() : sampleSuccesses(rows, new Set(asked), works);
-  return groups.map(({ work }, at) => {
-    const ofWork = successes.get(work);
-    const rare = shared[at]?.find(([name, value]) => tagShare(ofWork, encodeTag(name, value)) < SUCCESS_SHARE);
-    return rare === undefined || ofWork === undefined ? undefined : `${rare[0]}=${rare[1]}`;
-  });
+  const ofWork = new Map<number, Successes>();
+  const candidates = groups.map(({ failed, work }) =>
+    listShared(rows, failed).map((tag) => {
+      const successes = ofWork.getOrInsert(work, { all: 0, tags: [] });
+      const known = successes.tags.find((one) => one.tag === tag);
+      const count = known ?? { tag, having: 0 };
+      if (known === undefined) successes.tags.push(count);
+      return { successes, count };
+    }),
+  );
+  if (ofWork.size > 0) countSuccesses(rows, ofWork, works);
+  return candidates.map((shared) =>
+    shared.find(({ successes, count }) => count.having < successes.all * SUCCESS_SHARE)?.count.tag.slice(1, -1),
+  );
 }
 
-/** Samples the successes of the given handlers, within the period for which all tags are retained. */
-function sampleSuccesses(
-  rows: IndexRows,
-  asked: ReadonlySet<number>,
-  works: Uint16Array,
-): ReadonlyMap<number, RowSample> {
+/** Returns the encoded tags that all of these rows have. */
+function listShared(rows: IndexRows, failed: readonly number[]): readonly string[] {
+  if (failed.length < TASKS_MIN) return [];
+  const first = decodeTags(rows.tags.at(failed[0] as number) ?? '');
+  let shared = Object.entries(first).map(([name, value]) => encodeTag(name, value));
+  for (let at = 1; at < failed.length && shared.length > 0; at += 1) {
+    const text = rows.tags.at(failed[at] as number) ?? '';
+    shared = shared.filter((tag) => text.includes(tag));
+  }
+  return shared;
+}
+
+/** Counts the successes of the given handlers, within the period for which all tags are retained. */
+function countSuccesses(rows: IndexRows, ofWork: ReadonlyMap<number, Successes>, works: Uint16Array): void {
   const { cell } = rows.columns;
   const { kind } = rows.cells;
-  const ofWork = new Map([...asked].map((work) => [work, new RowSample()]));
-  const samples = Array.from(works, (work) => ofWork.get(work));
-  const successes = selectRows(rows, { state: ['succeeded'], since: rows.tags.missingUntil + 1 });
-  const add = (block: Uint32Array) => {
-    for (let at = 0; at < block.length; at += 1) {
-      const row = block[at] as number;
-      samples[kind[cell[row] as number] as number]?.add(row);
+  const ofKind = Array.from(works, (work) => ofWork.get(work));
+  for (const block of selectRows(rows, { state: ['succeeded'], since: rows.tags.missingUntil + 1 }).oldestFirst())
+    for (const row of block) {
+      const successes = ofKind[kind[cell[row] as number] as number];
+      if (successes === undefined) continue;
+      const text = rows.tags.at(row) ?? '';
+      successes.all += 1;
+      for (const count of successes.tags) if (text.includes(count.tag)) count.having += 1;
     }
-  };
-  for (const block of successes.oldestFirst()) add(block);
-  return new Map([...ofWork].filter(([, sample]) => sample.rows.length > 0));
 }

@@ -29,10 +29,10 @@ function createDeployment(listed: readonly object[], options: Partial<Deployment
 test('findBackup() shows both candidates and their options when the newest backup is incomplete', async () => {
   await expect(findBackup(createDeployment([complete, incomplete]).deployment, [host])).rejects.toMatchObject({
     code: 'backup_incomplete',
-    message: expect.stringMatching(`${incomplete.id} .2h.* old.*12 large values`),
+    message: expect.stringMatching(`${incomplete.id} .2 h.* old.*12 large values`),
     facts: {
       advice: expect.stringMatching(
-        `--backup ${incomplete.id} --allow-incomplete.\n.*5h.* old.*--backup ${complete.id}`,
+        `--backup ${incomplete.id} --allow-incomplete.\n.*5 h.* old.*--backup ${complete.id}`,
       ),
     },
   });
@@ -55,6 +55,6 @@ test('planRefill() refuses an incomplete backup, and restores it with its age on
   await refill(host);
   expect(log).toEqual([
     expect.stringContaining(`--backup ${incomplete.id} --allow-incomplete --only history`),
-    expect.stringMatching(`${incomplete.id} .2h.* old`),
+    expect.stringMatching(`${incomplete.id} .2 h.* old`),
   ]);
 });

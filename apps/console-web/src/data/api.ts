@@ -45,6 +45,11 @@ export interface WriteOptions<T> {
   readonly onLine?: (line: T) => void;
 }
 
+/** Returns what a write would do, and changes nothing. @throws RequestError */
+export function requestPlan<T>(write: WriteRequest): Promise<T> {
+  return sendWrite({ ...write, body: { ...write.body, dryRun: true } });
+}
+
 /** Pages write through `useAction` instead. @throws RequestError */
 export async function sendWrite<T>(
   { method, path, body }: WriteRequest,

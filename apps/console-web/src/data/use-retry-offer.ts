@@ -1,7 +1,7 @@
 import type { ChangePreview } from '@reeve/console/answers';
 import { useEffect, useState } from 'preact/hooks';
 import type { Filter } from './address.ts';
-import { sendWrite } from './api.ts';
+import { requestPlan } from './api.ts';
 import { narrowToOperable } from './operable.ts';
 import { useStore } from './store.ts';
 import { reloadCount } from './use-query.ts';
@@ -32,7 +32,7 @@ function toOffer({ tasks, leftOut }: ChangePreview): RetryOffer {
  * @param filter must not change with each refresh of the page
  */
 export function useRetryOffer(filter: Filter, tasks: number): RetryOffer {
-  const body = JSON.stringify({ do: 'retry', filter: narrowToOperable(filter), dryRun: true });
+  const body = JSON.stringify({ do: 'retry', filter: narrowToOperable(filter) });
   const [known, setKnown] = useState<{ readonly body: string; readonly offer: RetryOffer | undefined }>();
   const isAsked = tasks > 0 && tasks <= TASKS_MAX;
   const reloads = useStore(reloadCount);
@@ -41,8 +41,8 @@ export function useRetryOffer(filter: Filter, tasks: number): RetryOffer {
     let isStale = false;
     queue = queue.then(async () => {
       if (isStale) return;
-      const dryRun = { method: 'POST', path: '/tasks/change', body: JSON.parse(body) } as const;
-      const offer = await sendWrite<ChangePreview>(dryRun).then(
+      const retry = { method: 'POST', path: '/tasks/change', body: JSON.parse(body) } as const;
+      const offer = await requestPlan<ChangePreview>(retry).then(
         toOffer,
         // The dialog repeats the request, and shows its error.
         () => undefined,

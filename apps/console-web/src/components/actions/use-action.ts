@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { address } from '../../data/address.ts';
-import { RequestError, sendWrite, type WriteOptions, type WriteRequest } from '../../data/api.ts';
+import { RequestError, requestPlan, sendWrite, type WriteOptions, type WriteRequest } from '../../data/api.ts';
 import type { Change } from '../../data/changes.ts';
 import { Store } from '../../data/store.ts';
 import { reloadReads } from '../../data/use-query.ts';
@@ -137,7 +137,7 @@ export function usePlan<T>(
     let isStale = false;
     const show = (outcome: typeof answer) => isStale || setAnswer({ ...outcome, asked });
     const timer = setTimeout(() => {
-      sendWrite<T>({ ...request, body: { ...request.body, dryRun: true } }).then(
+      requestPlan<T>(request).then(
         (data) => show({ data }),
         (error: RequestError) => show({ error }),
       );

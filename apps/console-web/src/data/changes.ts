@@ -11,7 +11,7 @@ import type {
   Removal,
 } from '@reeve/console/answers';
 import { formatDuration } from '@reeve/console/moment';
-import type { RetryFlags } from '@reeve/sdk';
+import type { RetryFlags, ScheduleReport } from '@reeve/sdk';
 import { countText } from '../components/text/format.ts';
 import type { Filter } from './address.ts';
 import type { RequestError, WriteRequest } from './api.ts';
@@ -22,6 +22,8 @@ declare const listed: unique symbol;
 interface Definition<T> {
   /** The outcome of a list of requests is a list of settled results. */
   readonly request: WriteRequest | readonly WriteRequest[];
+  /** The state that the change is about, where the request does not name it. */
+  readonly shown?: unknown;
   readonly command?: string;
   /** The confirmation. Absent where the page shows the response itself. */
   done?(response: T): string;
@@ -311,9 +313,13 @@ export function deleteSchedule(name: string): Change {
   });
 }
 
-export function runSchedule(name: string): Change<{ readonly joined?: true }> {
+export function runSchedule({
+  name,
+  manualRuns,
+}: Pick<ScheduleReport, 'name' | 'manualRuns'>): Change<{ readonly joined?: true }> {
   return define({
     request: write('POST', ['schedules', name, 'run'], {}),
+    shown: manualRuns,
     done: ({ joined }) =>
       joined
         ? `Nothing submitted: another task holds the deduplication key of ${name}.`

@@ -35,7 +35,7 @@ export function SchedulesPage() {
       ) : (
         <Rows columns={buildColumns(setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
       )}
-      {isCreating && <ScheduleDialog taken={schedules.map(({ name }) => name)} onClose={() => setCreating(false)} />}
+      {isCreating && <ScheduleDialog onClose={() => setCreating(false)} />}
       {backfilled && <BackfillDialog schedule={backfilled} onClose={() => setBackfilled(undefined)} />}
     </>
   );

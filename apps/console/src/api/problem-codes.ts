@@ -17,6 +17,7 @@ export type ApiErrorCode =
   | 'log_masked'
   | 'sign_out_unstored'
   | 'token_exists'
+  | 'schedule_changed'
   | 'token_unknown';
 
 export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
@@ -36,6 +37,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   method_not_allowed: 405,
   task_exists: 409,
   token_exists: 409,
+  schedule_changed: 409,
   log_masked: 409,
   task_duplicate: 409,
   task_finished: 409,

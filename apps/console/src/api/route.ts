@@ -26,6 +26,8 @@ export interface RequestContext<Query, Body> {
   readonly signal: AbortSignal;
   /** Called for each task that is authorized, for the audit log. The steps of a workflow have a depth above 0. */
   readonly onSubmit?: (request: TaskRequest, depth: number) => void;
+  /** Called when an earlier request with the same idempotency key has made the change, and has its audit entry. */
+  readonly onReplay?: () => void;
   /** Checks the credentials again. @throws ApiError if they have ended */
   readonly authenticate: () => Promise<unknown>;
   /** Runs a long wait without counting against the caller's concurrency limit. */

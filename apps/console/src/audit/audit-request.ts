@@ -21,7 +21,9 @@ export function auditRequest<T>(route: ApiRoute, context: Context, run: (context
   if (about === undefined) return run(context);
   const call = `${route.method} ${route.path}`;
   if (describeRoute(call, {}).action === 'task.submit') return auditSubmits({ context, call, about }, run);
-  return auditChange({ ...context, call, listDetails: () => [about] }, () => run(context));
+  const details = [about];
+  const onReplay = () => void details.pop();
+  return auditChange({ ...context, call, listDetails: () => details }, () => run({ ...context, onReplay }));
 }
 
 interface Submits {
@@ -41,8 +43,12 @@ export function auditSubmits<T>(
   const onSubmit = (request: TaskRequest, depth: number) => {
     if (depth === 0 || !('handler' in request)) tasks.push(summarizeSubmission(request));
   };
-  const listDetails = () => (tasks.length > 0 ? tasks : [about]);
-  return auditChange({ ...context, ...rest, listDetails }, () => run({ ...context, onSubmit }));
+  let isReplay = false;
+  const onReplay = () => {
+    isReplay = true;
+  };
+  const listDetails = () => (isReplay ? [] : tasks.length > 0 ? tasks : [about]);
+  return auditChange({ ...context, ...rest, listDetails }, () => run({ ...context, onSubmit, onReplay }));
 }
 
 interface Change {

@@ -9,6 +9,7 @@ import { containsMask, MASK } from '@reeve/tasks';
 import * as z from 'zod';
 import { ApiError } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
+import { toRevision } from '../api/schedule-revision.ts';
 import type { Actor } from '../audit/audit.ts';
 import { describeCaller, hasRight } from '../auth/caller.ts';
 import { hideForeignTexts } from '../auth/foreign-errors.ts';
@@ -121,7 +122,10 @@ export async function showSchedules(
   reports: readonly ScheduleReport[],
 ): Promise<readonly object[]> {
   const masked = await maskSchedules(context, reports);
-  return masked.map((report) => redactSchedule(context.caller, report));
+  return reports.map((report, at) => ({
+    ...redactSchedule(context.caller, masked[at] as ScheduleReport),
+    revision: toRevision(context.state, report),
+  }));
 }
 
 export async function showSchedule(context: ViewContext, report: ScheduleReport): Promise<object> {

@@ -80,8 +80,6 @@ export interface Prepared {
   readonly audit?: string;
   /** Text that the page shows afterwards. */
   readonly says?: string;
-  /** Repeats it with the button itself, not with "Try again". */
-  readonly staysOffered?: true;
 }
 
 export type Row = (stage: Stage, name: string) => Promise<Prepared>;
@@ -94,8 +92,11 @@ let rounds = 0;
 export async function expectOnce(stage: Stage, row: Row, mishap: (typeof MISHAPS)[number]): Promise<void> {
   const { page, ask } = stage;
   rounds += 1;
-  const { button, read, once, audit, says, staysOffered } = await row(stage, `n${rounds}x`);
-  const countEntries = async () => (audit ? (await ask<{ entries: [] }>(`/audit?${audit}`)).entries.length : 0);
+  const { button, read, once, audit, says } = await row(stage, `n${rounds}x`);
+  const countEntries = async () => {
+    const found = audit ? (await ask<{ entries: { times: number }[] }>(`/audit?${audit}`)).entries : [];
+    return found.reduce((sum, { times }) => sum + times, 0);
+  };
   const entries = await countEntries();
   const writes: { readonly key: string | undefined; readonly status: Promise<number> }[] = [];
   await page.route('**/api/v1/**', async (route) => {
@@ -126,7 +127,7 @@ export async function expectOnce(stage: Stage, row: Row, mishap: (typeof MISHAPS
       await button.click();
       await page.getByText(UNANSWERED).waitFor();
       await awaitWrites(1);
-      const isInNotice = !staysOffered && (await page.locator('.undo').getByText(UNANSWERED).count()) > 0;
+      const isInNotice = (await page.locator('.undo').getByText(UNANSWERED).count()) > 0;
       await (isInNotice ? findButton(page.locator('.undo'), 'Try again') : button).click();
       await awaitWrites(2);
       await page.getByText(UNANSWERED).waitFor({ state: 'detached' });

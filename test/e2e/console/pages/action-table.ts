@@ -81,8 +81,9 @@ export const ACTION_ROWS: Readonly<Record<string, Row>> = {
     return { button: findButton(stage.page, 'Submit workflow'), ...ran(stage, name, 1) };
   },
   async retryTask(stage, name) {
-    await stage.open(`/tasks/${await stage.finish('fail', name)}`);
-    return { button: findButton(stage.page, 'Retry'), ...ran(stage, name, 2), staysOffered: true };
+    const taskId = await stage.finish('fail', name);
+    await stage.open(`/tasks/${taskId}`);
+    return { button: findButton(stage.page, 'Retry'), ...ran(stage, name, 2), audit: `object=task:${taskId}` };
   },
   async 'retryTask from a step'(stage, name) {
     await stage.open(`/tasks/${await stage.finish('order', name)}`);
@@ -277,7 +278,11 @@ export const ACTION_ROWS: Readonly<Record<string, Row>> = {
   },
   async runSchedule(stage, name) {
     await openSchedule(stage, name);
-    return { button: findButton(stage.page, `Run now: ${name}`), ...ran(stage, name, 1), staysOffered: true };
+    return {
+      button: findButton(stage.page, `Run now: ${name}`),
+      ...ran(stage, name, 1),
+      audit: `object=schedule:${name}&action=schedule.run`,
+    };
   },
   async pauseSchedule(stage, name) {
     await openSchedule(stage, name);

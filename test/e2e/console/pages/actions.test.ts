@@ -181,14 +181,83 @@ test('every change that the pages can make has a row in the table of actions', (
     ],
   ])('editing a schedule (%s) changes only what the user has changed', async (name, rule, task) => {
     const { page, open, ask } = stage;
-    const { result: _, by: __, reason: ___, ...before } = await ask(`/schedules/${name}`, { ...rule, task }, 'PUT');
+    const {
+      result: _,
+      by: __,
+      reason: ___,
+      revision,
+      ...before
+    } = await ask(`/schedules/${name}`, { ...rule, task }, 'PUT');
     await open(`/schedules/${name}`);
     const save = await fillDialog(page, 'Edit…', { 'Time zone': 'Asia/Tokyo' });
     if (name === 'handler') await expectFlawless(page);
     await save.click();
     await expectText(`Schedule ${name} saved.`);
     const { by: ____, reason: _____, ...after } = await ask(`/schedules/${name}`);
-    expect(after).toEqual({ ...before, timeZone: 'Asia/Tokyo', next: expect.any(Array) });
+    expect(after).toEqual({
+      ...before,
+      timeZone: 'Asia/Tokyo',
+      next: expect.any(Array),
+      revision: expect.not.stringContaining(String(revision)),
+    });
+  });
+
+  test('a schedule form does not overwrite what a colleague has saved meanwhile', async () => {
+    const { page, open, reeve } = stage;
+    const put = (payload: string) =>
+      reeve.schedules.put('race', { every: '300d', task: { handler: 'count', payload } });
+    await open('/schedules');
+    const create = await fillDialog(page, 'Create schedule…', { Name: 'race', Cron: '0 0 29 2 *', Handler: 'count' });
+    await put('first');
+    await create.click();
+    await expectText('already exists');
+    await open('/schedules/race');
+    const save = await fillDialog(page, 'Edit…', { 'Time zone': 'Asia/Tokyo' });
+    await put('second');
+    await save.click();
+    await expectText('was changed in the meantime');
+    expect(await reeve.schedules.get('race')).toMatchObject({ timeZone: 'UTC', task: { work: { payload: 'second' } } });
+  });
+
+  test('Retry runs a task again once the page shows the run of an unanswered retry', async () => {
+    const { page, open, finish, countRuns } = stage;
+    await open(`/tasks/${await finish('fail', 'later')}`);
+    await page.route(
+      '**/retry',
+      async (route) => {
+        await route.fetch({ headers: { ...(await route.request().allHeaders()), 'sec-fetch-site': 'same-origin' } });
+        await route.abort();
+      },
+      { times: 1 },
+    );
+    await findButton(page, 'Retry').click();
+    await expectText('may have been applied');
+    await expectText('Retried at');
+    await findButton(page, 'Retry').click();
+    await eventuallyPasses(() => expect(countRuns('later')).toBe(3));
+  });
+
+  test('the browser asks before a reload stops a bulk change, and the audit log has its counts', async () => {
+    const { page, open, finish, ask, list } = stage;
+    await Promise.all(Array.from({ length: 30 }, () => finish('fail', 'slow')));
+    await eventuallyPasses(async () => expect(await list('tag.name=slow&state=failed')).toHaveLength(30));
+    await open('/tasks?tag.name=slow');
+    const button = await fillDialog(page, 'Retry all…');
+    await page.getByLabel('Rate limit').selectOption('1');
+    await button.click();
+    await expectText(/Retried [1-9]/);
+    const asked: string[] = [];
+    page.once('dialog', (dialog) => {
+      asked.push(dialog.type());
+      void dialog.accept();
+    });
+    await page.reload();
+    expect(asked).toEqual(['beforeunload']);
+    await eventuallyPasses(async () =>
+      expect(await ask('/audit?action=tasks.retry&outcome=unknown')).toMatchObject({
+        entries: [{ reason: 'stopped', about: { tasks: 30, done: expect.any(Number) } }],
+      }),
+    );
   });
 
   test('a schedule remembers its manual runs across a pause', async () => {

@@ -17,7 +17,7 @@ export function ActionButton<T>({ change, onDone, onRefused, ...button }: Props<
     if (onRefused?.(error)) return;
     const offer =
       sent && error instanceof UnansweredError ? ({ verb: 'Try again', change: () => sent } as const) : undefined;
-    notice.set({ text: describeFailure(error), isError: true, offer });
+    notice.set({ text: describeFailure(error, '"Try again"'), isError: true, offer });
   };
   return (
     <GuardedButton

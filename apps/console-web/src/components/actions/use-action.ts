@@ -80,9 +80,7 @@ async function sendOnce<T>(change: Change<T>, options: Omit<WriteOptions<T>, 'ke
     if (isRefusal(error)) throw error;
     unanswered.set(resource, attempt);
     const { message, problem } = error as RequestError;
-    const advice =
-      `${problem?.advice ?? ''} The change may have been applied. Trying again does not apply it twice.`.trim();
-    throw new UnansweredError({ detail: message, advice });
+    throw new UnansweredError({ detail: message, ...(problem?.advice && { advice: problem.advice }) });
   }
 }
 
@@ -93,9 +91,9 @@ async function sendEach(requests: readonly WriteRequest[], key: string) {
   return results;
 }
 
-/** Leaves out the run of a retry: the unanswered request may have caused the newer one that the page shows by now. */
-function identify({ request }: Change): string {
-  return JSON.stringify([request].flat().map(({ body, ...rest }) => [rest, { ...body, finishedUntil: undefined }]));
+/** Once the page shows a newer run, the same button stands for a new change. "Try again" keeps the old one. */
+function identify({ request, shown }: Change): string {
+  return JSON.stringify([request, shown]);
 }
 
 function isRefusal(error: unknown): boolean {
@@ -111,8 +109,11 @@ export function createKey(): string {
   return digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
-export function describeFailure({ message, problem }: RequestError): string {
-  return [message, problem?.advice].filter(Boolean).join(' ');
+/** @param repeat names the safe way to repeat an unanswered change */
+export function describeFailure(error: RequestError, repeat = 'Trying again'): string {
+  const doubt =
+    error instanceof UnansweredError && `The change may have been applied. ${repeat} does not apply it twice.`;
+  return [error.message, error.problem?.advice, doubt].filter(Boolean).join(' ');
 }
 
 /** The server's description of a change. */

@@ -1,5 +1,5 @@
 import type { ChangePreview, ChangeProgress, TaskSummary } from '@reeve/console/answers';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { request } from '../../data/api.ts';
 import { fixTimes } from '../../data/change-command.ts';
 import { type BulkChange, changeTasks } from '../../data/changes.ts';
@@ -67,6 +67,13 @@ function useBulkChange(asked: PendingChange) {
   const [controller] = useState(() => new AbortController());
   useEffect(() => () => controller.abort(), [controller]);
   const { run, ...action } = useAction();
+  // Leaving the page stops the change.
+  useLayoutEffect(() => {
+    if (!action.isBusy) return;
+    const ask = (event: Event) => event.preventDefault();
+    addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [action.isBusy]);
   const choice = {
     do: asked.do,
     filter,

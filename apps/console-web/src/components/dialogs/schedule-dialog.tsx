@@ -32,16 +32,14 @@ interface Definition {
 
 interface Props {
   /** The schedule to edit. */
-  readonly schedule?: ScheduleReport;
-  /** The names that a new schedule would replace. */
-  readonly taken?: readonly string[];
+  readonly schedule?: ScheduleReport & { readonly revision?: string };
   readonly onClose: () => void;
 }
 
 /** Creates or edits a schedule. */
-export function ScheduleDialog({ schedule, taken: current = [], onClose }: Props) {
-  const [{ taken, definition }] = useState(() => ({
-    taken: current,
+export function ScheduleDialog({ schedule, onClose }: Props) {
+  const [{ revision, definition }] = useState(() => ({
+    revision: schedule?.revision ?? null,
     definition: (schedule
       ? toScheduleRequest(schedule)
       : { timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone, task: { handler: '' } }) as Definition,
@@ -49,12 +47,8 @@ export function ScheduleDialog({ schedule, taken: current = [], onClose }: Props
   const { cron, everyMs, timeZone, overlap = 'skip', task, ...settings } = definition;
   const { handler, payload, shell, queue, ...options } = task;
   const [isCommand, setCommand] = useState(handler === undefined);
-  const change = (form: Fields) => {
-    const name = schedule?.name ?? form.text('name');
-    if (taken.includes(name))
-      throw new RequestError({ detail: `Schedule ${name} already exists. Open it to edit it.` });
-    return putSchedule(name, readRequest(form));
-  };
+  const change = (form: Fields) =>
+    putSchedule(schedule?.name ?? form.text('name'), merge(readRequest(form), { revision }));
   return (
     <ActionDialog
       title={schedule ? `Edit schedule ${schedule.name}` : 'Create a schedule'}

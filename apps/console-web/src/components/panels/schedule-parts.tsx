@@ -23,7 +23,7 @@ export function ScheduleActions({ schedule, onBackfill }: ScheduleActionsProps) 
   const { name, paused } = schedule;
   return (
     <>
-      <ActionButton change={() => runSchedule(name)} label={`Run now: ${name}`}>
+      <ActionButton change={() => runSchedule(schedule)} label={`Run now: ${name}`}>
         Run now
       </ActionButton>
       <ActionButton

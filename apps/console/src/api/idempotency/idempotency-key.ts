@@ -116,7 +116,10 @@ export async function runOnce(
   if (key === undefined) return operation();
   const { idempotency } = context.state;
   const claimed = await idempotency.claim(key, JSON.stringify(context.body), Date.now());
-  if (claimed.response !== undefined) return claimed.response;
+  if (claimed.response !== undefined) {
+    context.onReplay?.();
+    return claimed.response;
+  }
   const response = await operation(deriveTaskId(claimed.at, key));
   await idempotency.complete(key, { ...claimed, response });
   return response;

@@ -35,7 +35,9 @@ export async function replayChange(route: ApiRoute, context: Context, run: () =>
   const store = (response: unknown) =>
     idempotency.complete(key, { ...claimed, response: route.reread ? {} : Object(response) }).catch(ignoreNoRoom);
   const response = await run();
-  if (route.lineResponse) return storeLastLine(response as AsyncIterable<object>, store);
+  // The repeat of a stopped change must continue it.
+  if (route.lineResponse)
+    return storeLastLine(response as AsyncIterable<object>, async (line) => context.signal.aborted || store(line));
   await store(response);
   return response;
 }

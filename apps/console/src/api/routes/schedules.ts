@@ -5,6 +5,7 @@ import { maskedField, showSchedule, showSchedules } from '../../sensitive/reveal
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
+import { requireRevision, toRevision } from '../schedule-revision.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskRequest } from '../schemas/task-request.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
@@ -47,7 +48,16 @@ const fields = {
 
 const isSchedulable = ({ task }: { readonly task: object }): boolean => findSubmitOnlyOption(task) === undefined;
 const schedule = z
-  .strictObject(fields)
+  .strictObject({
+    ...fields,
+    revision: z
+      .string()
+      .nullable()
+      .exactOptional()
+      .describe(
+        'Replace only this `revision`, or with null only create. Otherwise the request fails with `schedule_changed`.',
+      ),
+  })
   .refine(isSchedulable, {
     path: ['task'],
     error: `a scheduled task cannot set any of ${listOptions('submit').join(', ')}`,
@@ -102,7 +112,8 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     query: z.strictObject(maskedField),
     run: async (context) => {
       const { state, params, signal } = context;
-      return showSchedule(context, await state.reeve.schedules.get(scheduleName(params), { signal }));
+      const report = await state.reeve.schedules.get(scheduleName(params), { signal });
+      return { ...(await showSchedule(context, report)), revision: toRevision(state, report) };
     },
   }),
   route({
@@ -216,11 +227,13 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     reread,
     about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...summarizeSubmission(task as TaskRequest) }),
     run: async (context) => {
-      const { state, caller, params, body, signal } = context;
+      const { state, caller, params, signal } = context;
+      const { revision, ...body } = context.body;
       await authorizeSubmit(context, body.task as TaskRequest);
       const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, {
         signal,
         by: caller.person ?? caller.name,
+        check: revision === undefined ? undefined : (current) => requireRevision(state, revision, current),
       });
       state.caches.schedules.expire();
       return (await showSchedules({ state, caller }, [report]))[0];

@@ -74,6 +74,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
         const knownKey =
           known && createdAt - known.createdAt <= IDEMPOTENCY_MS ? deriveApiKey(context, known.createdAt) : undefined;
         if (knownKey === undefined || known?.hash !== hashKey(knownKey)) throw error;
+        context.onReplay?.();
         return { ...toSummary(known), key: knownKey };
       }
     },

@@ -223,6 +223,7 @@ export const schedule = z
     next: z.array(recordTime).describe('The next run times.'),
     paused: z.looseObject({ since: recordTime, reason: z.string().optional() }).optional(),
     by: z.array(z.string()).optional().describe('The names of the person who last changed the definition.'),
+    revision: z.string().describe('Identifies the definition, for a conditional `PUT`.'),
     manualRuns: z.int().optional().describe('The number of tasks from "run" and "backfill", if there are any.'),
     reason: reason.optional().describe('Why the schedule is not submitting tasks.'),
   })

@@ -45,7 +45,10 @@ async function submitWithSignal(
 export async function submitByKey(context: RequestContext<unknown, unknown>, given: TaskRequest) {
   const request = withKey(context, given);
   const response = toSubmitResponse(await submit(context, request));
-  if (response.joined === true && given.unique === undefined) await requireSame(context, request, response.taskId);
+  if (response.joined === true && given.unique === undefined) {
+    await requireSame(context, request, response.taskId);
+    if (context.idempotencyKey !== undefined && given.debounce === undefined) context.onReplay?.();
+  }
   return response;
 }
 

@@ -24,10 +24,12 @@ export interface ApplyReport {
 export interface PutOptions extends CallOptions {
   /** The author of a change, or several names of one author. Default: `sdk@HOST`. */
   readonly by?: string | readonly string[] | undefined;
+  /** Receives the schedule that the call is about to replace, and throws to keep it. The check and the write are atomic. */
+  readonly check?: ((current: Schedule | undefined) => void) | undefined;
 }
 
 /** Options of `schedules.apply()`. */
-export interface ApplyOptions extends PutOptions {
+export interface ApplyOptions extends Omit<PutOptions, 'check'> {
   /** Identifies this set of schedules, such as a file name. Default: `apply`. */
   readonly source?: string | undefined;
   /** `refuse`: changes nothing if a different schedule from another source has one of the names. */

@@ -88,12 +88,23 @@ export class Schedules {
   ): Promise<PutReport>;
   put(name: string, request: ScheduleRequest, options?: PutOptions): Promise<PutReport>;
   async put(name: string, request: AnyScheduleRequest, given: PutOptions = {}): Promise<PutReport> {
-    const { by: author, ...options } = takeOptions(given, 'schedules.put()', ['by']);
+    const { by: author, check, ...options } = takeOptions(given, 'schedules.put()', ['by', 'check']);
     const by = parseAuthor(author);
     const schedule = await this.#encrypt(await buildSchedule(name, request, this.#codec));
     return this.#audited(
       { action: 'schedule.put', call: 'schedules.put()', by: by[0], object: `schedule:${name}`, isChange: isChanged },
-      () => this.#change(name, options, (context, before) => putSchedule({ ...context, by }, schedule, { before })),
+      () =>
+        this.#change(name, options, async (context, before) => {
+          // A repeat after a lost reply finds its own write, and replaces nothing.
+          if (check && (await putSchedule(context, schedule, { before, mode: 'dry' })) !== 'unchanged')
+            check(
+              before &&
+                (await this.#open(
+                  buildReport(before, { library: context.library, now: Date.now(), ticks: 0, fates: new Map() }),
+                )),
+            );
+          return putSchedule({ ...context, by }, schedule, { before });
+        }),
     );
   }
 

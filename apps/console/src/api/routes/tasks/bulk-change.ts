@@ -80,8 +80,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     body: order,
     response: responses.changePreview,
     lineResponse: responses.changeLine,
-    // Leave the reason out of the audit log: it is stored with the tasks, and must disappear when they are deleted.
-    about: ({ body: { dryRun, upTo: _, reason: __, taskIds: ___, ...rest } }) => (dryRun === true ? undefined : rest),
+    about: ({ body }) => (body.dryRun === true ? undefined : describeOrder(body)),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
@@ -139,7 +138,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
         ...inHistory,
       };
       const fields = { ...partial, ...(body.limit === 1 && { taskId: tasks.taskIds[0] }) };
-      const lines = changeTasks(session, { ...order, ...tasks, ...toAuthor(context) }, { signal });
+      const lines = applyChange(context, { ...order, ...tasks });
       // This deletion is bound to fail, and a streamed response would have the status 200.
       if (inHistory.incomplete !== undefined) await Array.fromAsync(lines);
       return withFields(lines, fields);
@@ -161,8 +160,45 @@ function stillLoadingError(): ReeveError {
   );
 }
 
-function toAuthor({ state, caller, call }: RequestContext<unknown, unknown>): Pick<ChangeOrder, 'by' | 'audit'> {
-  return { by: formatAuthor(caller), audit: (step) => state.audit.note({ ...step, caller, call }) };
+/** Leaves the reason out of the audit log: it is stored with the tasks, and must disappear when they are deleted. */
+function describeOrder({ dryRun: _, upTo: __, reason: ___, taskIds: ____, ...rest }: z.infer<typeof order>) {
+  return rest;
+}
+
+/** Records each step. The entry of the request precedes them, so a change that ends early gets another, with its counts. */
+async function* applyChange(
+  { state, caller, call, body, signal }: RequestContext<unknown, z.infer<typeof order>>,
+  change: Omit<Parameters<typeof changeTasks>[1], 'by' | 'audit'>,
+) {
+  const tasks = change.taskIds.length;
+  let [done, handled] = [0, 0];
+  const audit: ChangeOrder['audit'] = (step) => {
+    if (step.outcome === undefined) done += step.taskIds?.length ?? 0;
+    return state.audit.note({ ...step, caller, call });
+  };
+  try {
+    for await (const line of changeTasks(
+      getSession(state.reeve),
+      { ...change, by: formatAuthor(caller), audit },
+      { signal },
+    )) {
+      handled = line.done + line.skipped + line.failed;
+      yield line;
+    }
+  } finally {
+    if (handled < tasks) {
+      const about = { done, tasks, ...describeOrder(body) };
+      await state.audit.note({
+        caller,
+        call,
+        action: `tasks.${body.do}`,
+        outcome: 'unknown',
+        reason: 'stopped',
+        about,
+      });
+      state.shared.forget('audit');
+    }
+  }
 }
 
 /** Where the first request with an idempotency key has stopped. */
@@ -185,7 +221,8 @@ async function applyLimit(
     takeLimited(getSession(state.reeve), taskIds.toSorted().reverse(), { ...body, choice, limit: count, signal });
   const taken = await take(limit);
   const untaken = taskIds.length - taken.length;
-  const end: LimitEnd = await runOnce(context, async () =>
+  // The repeat continues the change, so it keeps its audit entry.
+  const end: LimitEnd = await runOnce({ ...context, onReplay: () => {} }, async () =>
     body.do === 'retry' ? { untaken } : { oldest: taken.at(-1) },
   );
   if (end.untaken !== undefined)

@@ -1,5 +1,5 @@
 // The handlers of docs/cli.md and docs/sdk.md.
-import { DoNotRetry, handler } from '@reeve/sdk/handlers';
+import { DoNotRetry, handler } from '@reeve/sdk-core/handlers';
 import { z } from 'zod';
 
 export const add = ({ a, b }) => a + b;

@@ -97,7 +97,7 @@ describe('a flood of a cluster behind a chroot', () => {
   test("is critical for status --check, which also finds the test server's small heap", async () => {
     const { code, output } = await run('status', '--check');
     expect(code).toBe(2);
-    expect(output).toMatch(/CRITICAL - Reeve uses 16 MiB of its capacity of 16 MiB.*has a heap of 2\d\d MiB/s);
+    expect(output).toMatch(/CRITICAL.*Reeve uses 16 MiB of its capacity of 16 MiB.*has a heap of 2\d\d MiB/s);
   });
 
   test('shows in status, coordinator status and the metrics of a master', async () => {

@@ -130,7 +130,7 @@ describe('the waiting reasons of status()', () => {
     expect(reasons).toMatchObject([
       { code: 'handler_not_loaded', message: 'no worker of queue default has handler scan', tasks: 200 },
       { code: 'handler_not_loaded', message: 'no worker of queue default has handler print', tasks: 100 },
-      { code: 'not_due', message: expect.stringMatching(/^not due yet; earliest: starts in 2[34] h/), tasks: 3 },
+      { code: 'not_due', message: expect.stringMatching(/^not due yet; earliest: starts in (1 d|23 h)/), tasks: 3 },
     ]);
   });
 

@@ -204,8 +204,8 @@ const INTERNAL_PATHS = findInternalPaths(import.meta.url);
  */
 function findInternalPaths(moduleUrl: string | undefined): readonly string[] {
   if (moduleUrl?.startsWith('file:') !== true) return [];
-  // The bundle puts this file into the same directory as that code. The workspace build does not.
-  const directory = new URL(moduleUrl.endsWith('/attempt/task-error.js') ? '..' : '.', moduleUrl);
+  // The bundle puts this file into the same directory as that code. In the workspace, it is in a neighbouring package.
+  const directory = new URL(moduleUrl.endsWith('/attempt/task-error.js') ? '../../..' : '.', moduleUrl);
   return [directory.href, fileURLToPath(directory.href)];
 }
 

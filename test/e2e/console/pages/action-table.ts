@@ -104,8 +104,13 @@ export const ACTION_ROWS: Readonly<Record<string, Row>> = {
   async deleteTask(stage, name) {
     const taskId = await stage.finish('count', name);
     await stage.open(`/tasks/${taskId}`);
+    const button = await fillDialog(stage.page, 'Delete…');
+    // A page that learns of the deletion closes the dialog, and leaves nothing to repeat.
+    await stage.page.route(new RegExp(`/api/v1/tasks/${taskId}`), (route) =>
+      route.request().method() === 'GET' ? route.fulfill({ status: 503, json: {} }) : route.fallback(),
+    );
     return {
-      button: await fillDialog(stage.page, 'Delete…'),
+      button,
       ...shown(stage, `/tasks/${taskId}`, 'task_unknown'),
       audit: `object=task:${taskId}`,
       says: 'Task deleted.',

@@ -185,7 +185,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
 
   // Replay
   'clean-up-passed': {
-    bug: 'an automatic retry goes on without the steps of a catch block',
+    bug: 'an automatic retry continues without the steps of a catch block',
     patch: { find: "if (call.kind !== 'signal' && call.after", replace: "if (call.kind === 'child' && call.after" },
     rules: ['work-skipped'],
     plan: 'compensation.plan',

@@ -438,6 +438,10 @@ importers:
       zod:
         specifier: 4.7.4
         version: 4.7.4
+    devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../packages/testing/testkit
 
   apps/cli:
     dependencies:
@@ -531,9 +535,6 @@ importers:
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-index
-      '@reeve/task-store':
-        specifier: workspace:*
-        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -601,6 +602,9 @@ importers:
       '@reeve/discovery':
         specifier: workspace:*
         version: link:../../packages/coordination/discovery
+      '@reeve/operations':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/operations
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../../packages/coordination/recipes
@@ -872,9 +876,6 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../../packages/scheduling/fleets
-      '@reeve/task-store':
-        specifier: workspace:*
-        version: link:../../packages/scheduling/task-store
       node-forge:
         specifier: 2.0.1
         version: 2.0.1

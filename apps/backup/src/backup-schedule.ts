@@ -6,10 +6,9 @@ import { type Context, withClient } from '@reeve/command/context';
 import { Child } from '@reeve/command/processes/child';
 import { toReport } from '@reeve/command/report-error';
 import { identityEnvironment } from '@reeve/command/settings';
-import { updateBackupRecord } from '@reeve/task-store';
 import { type BackupRecord, listCurrentFailures } from '@reeve/tasks';
 import { readClusterId } from './create/cluster-id.ts';
-import { recordSuccess, toFailure } from './record-outcome.ts';
+import { recordSuccess, toFailure, updateRecord } from './record-outcome.ts';
 import { findLock, RepositoryLock } from './repository/locks.ts';
 import { listManifests, type Manifest } from './repository/manifest.ts';
 import type { Repository } from './repository/repository.ts';
@@ -168,12 +167,10 @@ export class BackupSchedule {
 
   #record(change: (record: BackupRecord) => BackupRecord): Promise<void> {
     const { everyMs } = this.#options;
-    return withClient(this.#context, (client) =>
-      updateBackupRecord(client, this.#context.settings.root, (record) => ({
-        schedule: { everyMs, since: record.schedule?.since ?? Date.now() },
-        ...change(record),
-      })),
-    );
+    return updateRecord(this.#context, (record) => ({
+      schedule: { everyMs, since: record.schedule?.since ?? Date.now() },
+      ...change(record),
+    }));
   }
 }
 

@@ -1,9 +1,16 @@
 import { hostname } from 'node:os';
 import { messageOf, withoutPasswords } from '@reeve/base';
+import { type Context, withClient } from '@reeve/command/context';
+import { updateBackupRecord } from '@reeve/task-store';
 import type { BackupFailure, BackupRecord } from '@reeve/tasks';
 import type { Manifest } from './repository/manifest.ts';
 
 const MESSAGE_LENGTH_MAX = 500;
+
+/** Changes what the cluster knows about its backups. */
+export function updateRecord(context: Context, change: (known: BackupRecord) => BackupRecord): Promise<void> {
+  return withClient(context, (client) => updateBackupRecord(client, context.settings.root, change));
+}
 
 /** Returns the change that records a complete backup, unless the cluster knows a later one. */
 export function recordSuccess(record: BackupRecord, manifest: Manifest, destination: string): BackupRecord {

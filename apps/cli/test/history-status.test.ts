@@ -1,19 +1,17 @@
 import { expect, jest, test } from '@jest/globals';
 import type { Context } from '@reeve/command/context';
 import { resolveSettings } from '@reeve/command/settings';
-import { MembershipReader } from '@reeve/sdk/following';
-import { HistoryStore } from '@reeve/task-store';
 import { captureOutput } from './capture-output.ts';
 
 jest.unstable_mockModule('@reeve/command/context', () => ({
   withClient: (_: Context, work: (client: object) => unknown) => work({}),
 }));
+const readHistoryHealth = jest.fn<() => Promise<object>>();
+jest.unstable_mockModule('@reeve/operations/history/manage-history', () => ({ readHistoryHealth }));
 const { showHistoryStatus } = await import('../src/commands/history/history-status.ts');
 
 async function showStatus(awaitingBlob: readonly string[]): Promise<string> {
-  const state = { servers: [], token: undefined, problem: undefined, gaps: [] };
-  jest.spyOn(HistoryStore.prototype, 'read').mockResolvedValue(state);
-  jest.spyOn(MembershipReader.prototype, 'workers').mockResolvedValue([{ record: { awaitingBlob } }] as never);
+  readHistoryHealth.mockResolvedValue({ servers: [], gaps: [], blobProblems: [], awaitingBlob });
   const { output, written } = captureOutput();
   const { signal } = new AbortController();
   await showHistoryStatus({ settings: resolveSettings({}, {}), output, stop: signal, signal });

@@ -44,6 +44,11 @@ export function refusal(message: string, advice: string): CliError {
   return new CliError({ code: 'refused', exitCode: EXIT_CODES.refused, advice }, message);
 }
 
+/** Creates the error for a named object that does not exist. */
+export function notFound(message: string, advice?: string): CliError {
+  return new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, ...(advice && { advice }) }, message);
+}
+
 /** Creates the error for a command that Ctrl-C interrupted. */
 export function interrupted(details: Pick<CliFacts, 'advice' | 'taskId'> = {}): CliError {
   return new CliError({ code: 'interrupted', exitCode: EXIT_CODES.interrupted, ...details }, 'Interrupted');

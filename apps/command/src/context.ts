@@ -96,8 +96,8 @@ export async function openClient({ settings, stop }: Context, options: SessionOp
 /** Fails for an unknown namespace, so that a typo creates no znodes. The error code is `namespace_unknown`. */
 export async function requireNamespace(client: Coordination, { place }: Settings): Promise<void> {
   if (place.namespace === NAMESPACE_DEFAULT) return;
-  const { NamespaceStore } = await import('@reeve/task-store');
-  await new NamespaceStore(client, place.root).existing(place.namespace);
+  const { assertNamespaceExists } = await import('@reeve/operations/namespaces/namespace-roots');
+  await assertNamespaceExists(client, place);
 }
 
 /** Like `requireNamespace`, for a server process that opens its own session. */

@@ -7,12 +7,12 @@ import { ConfigPublisher } from '@reeve/configuration';
 import { type RunningHistory, runHistory } from '@reeve/history';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
+import { acceptBlobLoss } from '@reeve/operations/history/manage-history';
 import { durableHandler, newTaskId, type Reeve, type RunContext, type TaskHandle } from '@reeve/sdk';
 import { getSession, verifyBlobs } from '@reeve/sdk/following';
 import { HistoryStore, hashBlob, listBlobProblems } from '@reeve/task-store';
 import { findPayloadBlob, Layout, VALUE_BYTES_MAX } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, temporaryDirectory } from '@reeve/testkit';
-import { recordAcceptance } from '../../../apps/cli/src/commands/history/history-accept-loss.ts';
 import { startCoordinator } from '../../../apps/history/test/cluster.ts';
 
 const LARGE = 'é'.repeat(150_000);
@@ -205,7 +205,7 @@ test('a replay that misses the result of a child fails its task without a retry,
   await task.sendSignal('go');
   await expect(reeve.task(childId).result()).rejects.toMatchObject({ code: 'blob_missing' });
   expect((await task.describe()).status).toBeUndefined();
-  expect(await recordAcceptance(client, layout.root)).toBe('blobs');
+  expect(await acceptBlobLoss(client, layout.root)).toBe('blobs');
   const error = { code: 'blob_missing', message: expect.not.stringMatching(/restore/i) };
   expect(await task.finished()).toMatchObject({ outcome: 'failed', error });
 });

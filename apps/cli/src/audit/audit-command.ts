@@ -3,8 +3,7 @@ import { type Context, type ReportedChange, withClient, withoutNamespace } from 
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { toReport } from '@reeve/command/report-error';
-import { AuditWriter } from '@reeve/task-store/audit';
-import { Layout } from '@reeve/tasks';
+import { recordEvents } from '@reeve/operations/audit/write-audit';
 import { type AuditEvent, toOutcome } from '@reeve/tasks/audit';
 import type { Command } from 'commander';
 import type { Work } from '../commands/action.ts';
@@ -84,14 +83,10 @@ async function store(context: Context, root: string, events: readonly AuditEvent
   if (events.length === 0) return;
   // Use a fresh stop signal, so that Ctrl-C does not skip the entry of a change that has taken effect.
   const own = { ...context, stop: new AbortController().signal };
-  const layout = new Layout(root);
-  const problem = await withClient(own, async (client) => {
-    // The coordinators may hold only configuration, and no namespace with a log.
-    if ((await client.exists(layout.primary)) === undefined) return undefined;
-    const writer = new AuditWriter({ withClient: (work) => work(client), layout });
-    await Promise.all(events.map((event) => writer.add(event)));
-    return (await writer.close()) ? undefined : 'the coordinators have not accepted its entry';
-  }).catch(messageOf);
+  const problem = await withClient(own, (client) => recordEvents(client, root, events)).then(
+    (isStored) => (isStored ? undefined : 'the coordinators have not accepted its entry'),
+    messageOf,
+  );
   if (problem !== undefined && events.some(({ outcome }) => outcome === undefined))
     context.output.note(`Warning: the audit log lacks this change: ${problem}`);
 }

@@ -1,5 +1,6 @@
 import type { Client } from '@reeve/client';
 import { type Context, withClient, withoutNamespace, withReeve } from '@reeve/command/context';
+import { withFleets } from '@reeve/command/fleet-access';
 import type { NameKind } from '@reeve/command/name-kinds';
 import { describeWork } from '@reeve/command/output/format';
 import type { Reeve } from '@reeve/sdk';
@@ -56,16 +57,17 @@ async function childNames(name: string): Promise<NameLookup> {
 }
 
 async function hostNames(): Promise<NameLookup> {
-  const [{ readHosts }] = await Promise.all([import('../commands/fleets/hosts-actions.ts'), import('@reeve/client')]);
+  await Promise.all([import('@reeve/operations/fleets/fleets'), import('@reeve/client')]);
   return (context) =>
-    withClient(context, async (client) => asCandidates((await readHosts(context, client)).map(({ host }) => host)));
+    withFleets(context, async (fleets) => asCandidates((await fleets.listHosts()).map(({ host }) => host)));
 }
 
 async function namespaceNames(): Promise<NameLookup> {
-  const [{ NamespaceStore }] = await Promise.all([import('@reeve/task-store'), import('@reeve/client')]);
+  const { listNamespaceRoots } = await import('@reeve/operations/namespaces/namespace-roots');
+  await import('@reeve/client');
   return (context) =>
     withClient(withoutNamespace(context), async (client) =>
-      asCandidates(await new NamespaceStore(client, context.settings.place.root).names()),
+      asCandidates((await listNamespaceRoots(client, context.settings.place.root)).map(({ namespace }) => namespace)),
     );
 }
 

@@ -1,5 +1,6 @@
+import type { HostReport } from '@reeve/fleets';
 import { describeTooFewAttempts, type FleetSpec, hasLatestKind, latestRevision, sumAttempts } from '@reeve/fleets';
-import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
+import type { Fleet } from '@reeve/operations/fleets/fleets';
 
 /** Names the attempts that `failuresMax` still counts after a rollout. */
 export function describeWatch({ watchMs }: Pick<FleetSpec['roll'], 'watchMs'>): string {
@@ -8,10 +9,7 @@ export function describeWatch({ watchMs }: Pick<FleetSpec['roll'], 'watchMs'>): 
 }
 
 /** Warns if a rollout has completed before `failuresMax` could judge it, and later attempts do not count. */
-export function describeUnjudged(
-  { name, record, state }: StoredFleet,
-  hosts: readonly StoredHost[],
-): string | undefined {
+export function describeUnjudged({ name, record, state }: Fleet, hosts: readonly HostReport[]): string | undefined {
   const { watchMs = 0 } = latestRevision(record).spec.roll;
   if (state.watch === undefined || watchMs > 0) return undefined;
   const attempts = hosts

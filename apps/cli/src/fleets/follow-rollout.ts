@@ -2,8 +2,9 @@ import { sleep } from '@reeve/base/timers';
 import { interrupted } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { HostReport } from '@reeve/fleets';
 import { awaitsCheck, type FleetProgress, findRevision, latestRevision, rolloutProgress } from '@reeve/fleets';
-import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
+import type { Fleet, Fleets } from '@reeve/operations/fleets/fleets';
 import { describeUnjudged, describeWatch } from './describe-watch.ts';
 
 const POLL_MS = 500;
@@ -11,7 +12,7 @@ const POLL_MS = 500;
 /** Prints progress until each rollout finishes. Returns a failure exit code if any of them fails. */
 export async function followRollout(
   { output, signal }: Context,
-  store: FleetStore,
+  store: Fleets,
   names: readonly string[],
 ): Promise<ExitCode> {
   const revisions = new Map<string, number>();
@@ -20,12 +21,12 @@ export async function followRollout(
   for (const open = new Set(names); open.size > 0; await sleep(POLL_MS, { signal }).catch(() => undefined)) {
     if (signal.aborted)
       throw interrupted({ advice: 'The rollout continues. Check its progress with "reeve fleet list".' });
-    const hosts = await store.hosts();
+    const { fleets, hosts } = await store.read();
     for (const name of open) {
-      const fleet = await store.fleet(name);
+      const fleet = fleets.find((one) => one.name === name);
       const end =
         fleet === undefined ? { text: 'was deleted', succeeded: false } : rolloutOutcome(fleet, { hosts, revisions });
-      const text = end?.text ?? progressText(fleet as StoredFleet, hosts);
+      const text = end?.text ?? progressText(fleet as Fleet, hosts);
       if (lastPrinted.get(name) !== text) output.note(`${name}  ${text}`);
       lastPrinted.set(name, text);
       if (end === undefined) continue;
@@ -36,7 +37,7 @@ export async function followRollout(
   return exitCode;
 }
 
-function progressText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
+function progressText(fleet: Fleet, hosts: readonly HostReport[]): string {
   const { check } = fleet.state;
   if (check?.outcome === 'running') return `checking the release on ${check.host}`;
   const { healthy, wanted, old } = rolloutProgress(fleet, hosts, Date.now());
@@ -51,14 +52,14 @@ export function isEmpty({ healthy, wanted, old }: FleetProgress): boolean {
 }
 
 interface RolloutState {
-  readonly hosts: readonly StoredHost[];
+  readonly hosts: readonly HostReport[];
   /** The applied revision of each fleet. */
   readonly revisions: Map<string, number>;
 }
 
 /** Returns the outcome of a rollout, or undefined while it is in progress. */
 function rolloutOutcome(
-  fleet: StoredFleet,
+  fleet: Fleet,
   { hosts, revisions }: RolloutState,
 ): { readonly text: string; readonly succeeded: boolean } | undefined {
   const { name, record, state } = fleet;

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from '@prometheus-io/client';
 import type { RunningMaster } from '@reeve/master';
-import type { Capacity } from '@reeve/task-store';
+import type { CapacityReport as Capacity } from '@reeve/operations/limits/capacity';
 
 /** Masters report the capacity on Apache ZooKeeper, which knows nothing of it. Reeve's coordinators report their own. */
 export function watchCapacity(registry: Registry, master: Pick<RunningMaster, 'readCapacity'>): void {

@@ -3,8 +3,8 @@ import type { Deployment, DeploymentOptions } from '@reeve/hosts/deploy/deployme
 import { findBackup } from '@reeve/hosts/deploy/host-backups';
 import type { Host } from '@reeve/hosts/deploy/host-plan';
 import { planRefill } from '@reeve/hosts/deploy/refill-history';
+import { makeManifest } from '../../../backup/test/memory-repository.ts';
 import { summarize } from '../../src/commands/backup/describe-backup.ts';
-import { makeManifest } from './memory-repository.ts';
 
 const complete = summarize(makeManifest(1, { at: Date.now() - 5 * 3_600_000 }));
 const incomplete = summarize(

@@ -2,8 +2,7 @@
 import { AccessStore } from '@reeve/access';
 import { ignoreCodes } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import { NamespaceStore } from '@reeve/task-store';
-import { namespaceRoot } from '@reeve/tasks/namespace-name';
+import { listOtherRoots } from '@reeve/operations/namespaces/namespace-roots';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -27,8 +26,7 @@ export async function visitOtherNamespaces<Result extends object>(
 ): Promise<readonly Visit<Result>[]> {
   if (settings.isNamespaceNamed) return [];
   const visits: Visit<Result>[] = [];
-  for (const namespace of await new NamespaceStore(client, settings.root, { signal }).candidates()) {
-    const root = namespaceRoot({ root: settings.root, namespace });
+  for (const { namespace, root } of await listOtherRoots(client, settings.root, { signal })) {
     const access = { namespace, root, store: new AccessStore(client, root) };
     const result = await work(access).catch(ignoreCodes('no_auth', 'not_an_operator', 'no_operator'));
     visits.push({ namespace, ...(result ?? { skipped: true }) });

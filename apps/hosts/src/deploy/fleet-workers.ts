@@ -1,8 +1,8 @@
 import { messageOf } from '@reeve/base';
-import { retryOnConflict, withFleets } from '@reeve/command/fleet-access';
+import { withFleets } from '@reeve/command/fleet-access';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import type { HostReport } from '@reeve/fleets';
 import { isDrained, type WorkerProcess } from '@reeve/fleets';
-import type { StoredHost } from '@reeve/task-store/fleets';
 import type { Deployment } from './deployment.ts';
 import { awaitHealth } from './health.ts';
 import { findAgentName, type Host } from './host-plan.ts';
@@ -28,18 +28,17 @@ export const NO_WORKERS: EarlierWorkers = { failing: [], pids: [] };
 export async function drainWorkers(deployment: Deployment, host: Host): Promise<EarlierWorkers> {
   const { operator, options } = deployment;
   const name = findAgentName(host);
-  const hosts = await withFleets(operator, (store) => store.hosts());
+  const { hosts } = await withFleets(operator, (store) => store.read());
   const own = hosts.find((one) => one.host === name);
   const workers = own?.agent?.workers ?? [];
   const failing = workers.flatMap(({ fleet, phase }) => (phase === 'failing' ? fleet : []));
   if (options.drain === false || own === undefined || workers.length === 0) return { failing, pids: [] };
-  const canTakeOver = (other: StoredHost) =>
+  const canTakeOver = (other: HostReport) =>
     other !== own && other.agent !== undefined && !isDrained(other, Date.now());
   if (!hosts.some(canTakeOver)) return { failing, pids: workers.flatMap(({ pid }) => pid ?? []) };
   await deployment.report(host.address, 'draining', 'waiting for its fleet workers to finish their tasks');
   const drain = { since: Date.now(), by: localIdentity(), reason: REASON };
-  if (!isDrained(own, Date.now()))
-    await withFleets(operator, (store) => retryOnConflict(() => store.drain([name], drain)));
+  if (!isDrained(own, Date.now())) await withFleets(operator, (store) => store.drain([name], drain));
   await waitForFleetWorkers(operator, [name], options.drain);
   return { failing, pids: [] };
 }
@@ -48,7 +47,7 @@ export async function drainWorkers(deployment: Deployment, host: Host): Promise<
 export async function resumeWorkers(deployment: Deployment, host: Host, earlier: EarlierWorkers): Promise<void> {
   const name = findAgentName(host);
   const readOwn = () =>
-    withFleets(deployment.operator, async (store) => (await store.hosts()).find((one) => one.host === name));
+    withFleets(deployment.operator, async (store) => (await store.read()).hosts.find((one) => one.host === name));
   const wasDrained = await liftDrain(deployment, host);
   const listStale = (workers: readonly WorkerProcess[] = []) =>
     workers.flatMap(({ pid = 0 }) => (earlier.pids.includes(pid) ? pid : []));
@@ -74,8 +73,8 @@ export async function resumeWorkers(deployment: Deployment, host: Host, earlier:
 export function liftDrain({ operator }: Deployment, host: Host): Promise<boolean> {
   const name = findAgentName(host);
   return withFleets(operator, async (store) => {
-    const isOurs = (await store.hosts()).some((one) => one.host === name && one.drain?.reason === REASON);
-    if (isOurs) await retryOnConflict(() => store.drain([name], undefined));
+    const isOurs = (await store.read()).hosts.some((one) => one.host === name && one.drain?.reason === REASON);
+    if (isOurs) await store.drain([name], undefined);
     return isOurs;
   });
 }

@@ -71,6 +71,7 @@ export * from './task-store-error.ts';
 export { findCleanUpTasks } from './tasks/clean-up-tasks.ts';
 export { type DefaultsResult, storeDefaults } from './tasks/defaults-writes.ts';
 export { type EventOffers, EventStore, type StoredEvent } from './tasks/event-store.ts';
+export { readOriginalTimes } from './tasks/original-times.ts';
 export { RerunStore } from './tasks/rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './tasks/run-guard.ts';
 export { SensitiveStore } from './tasks/sensitive-store.ts';

@@ -9,8 +9,7 @@ import { type Context, withClient, withoutNamespace } from '@reeve/command/conte
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { hasName, isAccessShared, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/people';
 import { toPersonName } from '@reeve/console/person-name';
-import { NamespaceStore } from '@reeve/task-store';
-import { namespaceRoot } from '@reeve/tasks/namespace-name';
+import { listNamespaceRoots, listOtherRoots } from '@reeve/operations/namespaces/namespace-roots';
 
 const IDENTITY = /^(sasl|digest|x509|ip):/;
 const SHARED_ACCESS = [
@@ -112,8 +111,7 @@ export async function requireNoneRemoved(
   { own, others }: Record<'own' | 'others', RoleHolders>,
 ): Promise<void> {
   const { root, place, isNamespaceNamed } = settings;
-  const namespaces = isNamespaceNamed ? [] : await new NamespaceStore(client, root, { signal }).candidates();
-  const otherRoots = namespaces.map((namespace) => namespaceRoot({ root, namespace }));
+  const otherRoots = isNamespaceNamed ? [] : (await listOtherRoots(client, root, { signal })).map((one) => one.root);
   const checks = [dropRemoved(client, [place.root, root], own), dropRemoved(client, otherRoots, others)];
   const [name] = (await Promise.all(checks)).flatMap(({ removed }) => removed);
   if (name === undefined) return;
@@ -176,13 +174,12 @@ async function visitNamespaces<T>(context: Context, { scope }: Scope, work: (pla
   const { place: selected } = context.settings;
   const namespaces =
     scope === 'namespace'
-      ? [selected.namespace]
-      : await withClient(withoutNamespace(context), (client) => new NamespaceStore(client, selected.root).names());
+      ? [{ namespace: selected.namespace, root: context.settings.root }]
+      : await withClient(withoutNamespace(context), (client) => listNamespaceRoots(client, selected.root));
   const results: T[] = [];
   const failures = new Map<string, unknown>();
-  for (const namespace of namespaces) {
+  for (const { namespace, root } of namespaces) {
     const place = { root: selected.root, namespace };
-    const root = namespaceRoot(place);
     const own = { ...context, settings: { ...context.settings, root, place } };
     try {
       results.push(await withClient(own, (client) => work({ client, namespace, root })));

@@ -1,19 +1,17 @@
 import { BackupError } from '@reeve/backup/backup-error';
-import { recordSuccess, toFailure } from '@reeve/backup/record-outcome';
+import { recordSuccess, toFailure, updateRecord } from '@reeve/backup/record-outcome';
 import { pruneBackups } from '@reeve/backup/repository/prune';
 import { openRepository, type Repository } from '@reeve/backup/repository/repository';
 import { StageProgress } from '@reeve/backup/stage-progress';
 import { formatDuration, messageOf } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
-import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
+import { type Context, withoutNamespace } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count, formatBytes } from '@reeve/command/output/format';
 import { barStream } from '@reeve/command/output/progress';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { sendToParent, toHealth, waitForTurn } from '@reeve/command/processes/parent';
 import { toReport } from '@reeve/command/report-error';
-import { updateBackupRecord } from '@reeve/task-store';
-import type { BackupRecord } from '@reeve/tasks';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
 import { describeContent, describePrune, summarize } from './describe-backup.ts';
@@ -40,7 +38,7 @@ async function backUpOnce(context: Context, repository: Repository, { history, k
     .finally(() => progress.stop())
     .catch(async (error: unknown) => {
       const isRecordable = !signal.aborted && toReport(error).exitCode !== EXIT_CODES.unreachable;
-      if (isRecordable) await record(context, () => ({ lastFailure: toFailure(error) })).catch(() => undefined);
+      if (isRecordable) await updateRecord(context, () => ({ lastFailure: toFailure(error) })).catch(() => undefined);
       throw error;
     });
   const summary = { ...summarize(manifest), destination: repository.name, copiedBytes };
@@ -50,7 +48,7 @@ async function backUpOnce(context: Context, repository: Repository, { history, k
     problems.length === 0
       ? undefined
       : new BackupError({ code: 'backup_incomplete', advice }, `Backup ${id} is incomplete. ${problems.join('\n')}`);
-  await record(context, (known) =>
+  await updateRecord(context, (known) =>
     failure === undefined ? recordSuccess(known, manifest, repository.name) : { lastFailure: toFailure(failure) },
   ).catch((error: unknown) => output.warn(`Cannot record the backup in the cluster: ${messageOf(error)}`));
   const content = `${describeContent(summary)}; ${formatBytes(copiedBytes)} written`;
@@ -87,14 +85,10 @@ async function runSchedule(
 
 /** `reeve backup disable`. */
 export async function disable(context: Context): Promise<ExitCode> {
-  await record(withoutNamespace(context), () => ({ schedule: undefined, failing: undefined }));
+  await updateRecord(withoutNamespace(context), () => ({ schedule: undefined, failing: undefined }));
   await context.output.show(
     { scheduled: false },
     () => 'Scheduled backups are not expected until a schedule runs again',
   );
   return EXIT_CODES.ok;
-}
-
-function record(context: Context, change: (known: BackupRecord) => BackupRecord): Promise<void> {
-  return withClient(context, (client) => updateBackupRecord(client, context.settings.root, change));
 }

@@ -19,7 +19,7 @@ import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
+import { type RawTaskLogs, serveTaskLogs, withTaskLogs } from '../../processes/task-logs.ts';
 import { addSignOut } from '../access/people-commands.ts';
 import { type Act, examples } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
@@ -148,8 +148,7 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
 function toLogServer(context: Context, raw: RawTaskLogs, logger: Logger): ConsoleOptions['serveLogs'] {
   if (!raw.logs) return undefined;
   return async (withClient) => {
-    const { TaskLogs } = await import('@reeve/worker');
-    const server = new TaskLogServer(context, raw, { logs: new TaskLogs(logger), logger, withClient });
+    const server = await serveTaskLogs(context, raw, { logger, withClient });
     await server.served;
     return server;
   };

@@ -4,11 +4,10 @@ import type { Settings } from '@reeve/command/settings';
 import type { Problem } from '@reeve/console/answers';
 import { type EnsembleView, queryEnsemble } from '@reeve/console/ensemble';
 import { findProblems, readServices, readZooKeeperProblems, summarizeProblems } from '@reeve/console/problems';
+import type { OutboxStatus } from '@reeve/operations/query/outboxes';
 import type { CallOptions, Overview, Reeve } from '@reeve/sdk';
 import { buildOverview, getSession, surveyCluster } from '@reeve/sdk/following';
-import { listBlobProblems } from '@reeve/task-store';
 import { type BackupProblem, type BackupRecord, listBackupProblems, listOutboxProblems } from '@reeve/tasks';
-import type { OutboxStatus } from '../outbox/status.ts';
 
 const PROBLEMS_PER_CODE_MAX = 100;
 
@@ -50,12 +49,10 @@ export async function readStatus(reeve: Reeve, query: StatusQuery): Promise<Stat
   const all = findProblems({ ...survey, cluster: { ...cluster, ...services, certificates }, ensemble, zooKeeper, now });
   const { failing: _, ...backups } = services.backups;
   const outboxes = services.outboxes.map((state) => ({ ...state, problems: listOutboxProblems(state, now) }));
-  const blobProblems = services.history === undefined ? [] : listBlobProblems(services.history);
   return {
     ...buildOverview(cluster, survey, now),
     problems: summarizeProblems(all, PROBLEMS_PER_CODE_MAX),
     ...toProblemFields(all),
-    ...(blobProblems.length > 0 && { blobProblems }),
     ...(Object.keys(backups).length > 0 && {
       backups: { ...backups, problems: listBackupProblems(services.backups, now) },
     }),
@@ -68,9 +65,13 @@ function toProblemFields(problems: readonly Problem[]): object {
   const select = (codes: RegExp) => problems.flatMap(({ code, message }) => (codes.test(code) ? message : []));
   const [coordinatorProblems, otherProcesses] = [select(/^(coordinator|zookeeper)_/), select(/^other_version$/)];
   const standby = problems.find(({ code }) => code === 'history_standby_missing');
+  const blobProblems = problems.flatMap(({ code, message, advice }) =>
+    /^blob(_store_|s_lost$)/.test(code) ? { code, message, advice } : [],
+  );
   return {
     ...(coordinatorProblems.length > 0 && { coordinatorProblems }),
     ...(standby && { missingStandby: `${standby.message}. ${standby.advice}` }),
     ...(otherProcesses.length > 0 && { otherProcesses }),
+    ...(blobProblems.length > 0 && { blobProblems }),
   };
 }

@@ -28,7 +28,7 @@ import { CrashWatch } from '../../processes/crash-watch.ts';
 import { lowerProcessPriority } from '../../processes/process-priority.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
+import { type RawTaskLogs, serveTaskLogs, withTaskLogs } from '../../processes/task-logs.ts';
 import type { StatusFileOptions } from '../../processes/worker-status-file.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -152,7 +152,7 @@ function withShutdown(command: Command): Command {
 async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   const { connect } = context.settings;
   lowerProcessPriority(connect, raw.nice);
-  const { runWorker, TaskLogs } = await import('@reeve/worker');
+  const { runWorker } = await import('@reeve/worker');
   const options = await toWorkerOptions(context, raw);
   await startService(context, { ...raw, logger: options.logger }, () => checkNamespace(context));
   // Tasks must not inherit the worker's credentials.
@@ -172,7 +172,7 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   if (!raw.logs && (raw.logsPort ?? raw.logsHost) !== undefined) {
     context.output.note('Warning: --logs-port and --logs-host have no effect with --no-logs.');
   }
-  const taskLogs = raw.logs ? new TaskLogServer(context, raw, { logs: new TaskLogs(logger), logger }) : undefined;
+  const taskLogs = raw.logs ? await serveTaskLogs(context, raw, { logger }) : undefined;
   const served = await serveMetrics(raw, () => loadMetrics({ logger, namespace }), logger);
   const status =
     raw.statusFile === undefined ? undefined : await statusFile(raw.statusFile, { logger, metricsPort: served?.port });

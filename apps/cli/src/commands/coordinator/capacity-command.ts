@@ -5,7 +5,7 @@ import { type Context, withClient, withoutNamespace } from '@reeve/command/conte
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { memoryWithin } from '@reeve/command/input/memory';
 import { withSettings } from '@reeve/command/settings';
-import type { Capacity } from '@reeve/task-store';
+import type { CapacityReport } from '@reeve/operations/limits/capacity';
 import type { Command } from 'commander';
 import { type Act, examples } from '../action.ts';
 
@@ -32,28 +32,21 @@ export function addCoordinatorCapacity(coordinator: Command, act: Act): void {
 }
 
 async function showCapacity(context: Context, { set }: RawCapacity): Promise<ExitCode> {
-  const { createRoot, readCapacity, setZooKeeperCapacity } = await import('@reeve/task-store');
-  const { Layout } = await import('@reeve/tasks');
-  const { root } = context.settings;
+  const { resolveCapacity } = await import('@reeve/operations/limits/capacity');
+  const setBytes = set && set * MEBIBYTE;
   // The setting gets its ACL from the roles of the cluster's root.
   const scope = set === undefined ? context : withoutNamespace(context);
-  const capacity = await withClient(scope, async (client) => {
-    const found = await readCapacity(client, root);
-    if (set === undefined) return found;
-    if (found.server === 'reeve')
-      throw usageError(
-        '--set applies only to Apache ZooKeeper',
-        "The capacity of Reeve's coordinators follows from their --memory-limit.",
-      );
-    await createRoot(client, new Layout(scope.settings.root));
-    await setZooKeeperCapacity(client, root, set * MEBIBYTE);
-    return readCapacity(client, root);
-  });
+  const capacity = await withClient(scope, (client) => resolveCapacity(client, context.settings.place, { setBytes }));
+  if (set !== undefined && capacity.server === 'reeve')
+    throw usageError(
+      '--set applies only to Apache ZooKeeper',
+      "The capacity of Reeve's coordinators follows from their --memory-limit.",
+    );
   await context.output.show(capacity, () => formatCapacity(capacity));
   return EXIT_CODES.ok;
 }
 
-function formatCapacity(capacity: Capacity): string {
+function formatCapacity(capacity: CapacityReport): string {
   const total = `Capacity: ${formatMebibytes(capacity.capacityBytes)}`;
   if (capacity.server === 'reeve') return total;
   if (capacity.isCounted) return `${total}, of which ${formatMebibytes(capacity.usedBytes)} are used`;

@@ -199,7 +199,7 @@ async function toMigrateOptions(
   };
   return {
     ...connections,
-    format: await import('@reeve/task-store/copied-records'),
+    format: await import('@reeve/operations/copied-records'),
     path: checkedPath(path),
     exclude: exclude.map(checkedPath),
     quotas: quotas ? 'copied' : 'left_out',

@@ -67,13 +67,13 @@ async function showStatus(context: Context, { wait = 0 }: RawStatus): Promise<Ex
 /** Apache ZooKeeper does not know the capacity, so that takes a session. Reeve's coordinators report it themselves. */
 async function addCapacity(view: EnsembleView, context: Context): Promise<Status> {
   if (view.status === 'no_quorum' || view.members.some(({ clusterId }) => clusterId !== undefined)) return view;
-  const { readCapacity } = await import('@reeve/task-store');
+  const { resolveCapacity } = await import('@reeve/operations/limits/capacity');
   const { checkUsage } = await import('@reeve/console/problems');
   const cluster = withoutNamespace(context);
   try {
     const capacity = await withClient(
       cluster,
-      (client) => readCapacity(client, cluster.settings.root, { timeoutMs: CAPACITY_TIMEOUT_MS }),
+      (client) => resolveCapacity(client, cluster.settings.place, { timeoutMs: CAPACITY_TIMEOUT_MS }),
       { connectTimeoutMs: CAPACITY_TIMEOUT_MS },
     );
     const problem = capacity.server === 'zookeeper' ? checkUsage(capacity) : undefined;

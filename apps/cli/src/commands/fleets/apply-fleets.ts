@@ -2,27 +2,21 @@ import { formatDuration, formatNames } from '@reeve/base';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { resolveAuthor, retryOnConflict, withFleets } from '@reeve/command/fleet-access';
+import { withFleets } from '@reeve/command/fleet-access';
 import { inputName } from '@reeve/command/input/contents';
+import { localIdentity } from '@reeve/command/input/local-identity';
 import { readText } from '@reeve/command/input/text-input';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { count, formatBytes } from '@reeve/command/output/format';
-import {
-  awaitsCheck,
-  type FleetSpec,
-  fits,
-  isSwitchedOff,
-  latestRevision,
-  withRevision,
-  workerKind,
-} from '@reeve/fleets';
-import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
+import type { HostReport } from '@reeve/fleets';
+import { awaitsCheck, type FleetSpec, fits, isSwitchedOff, latestRevision, workerKind } from '@reeve/fleets';
+import { uploadRelease } from '@reeve/operations/fleets/agent-requests';
+import type { Fleet, Fleets } from '@reeve/operations/fleets/fleets';
 import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
 import { followRollout } from '../../fleets/follow-rollout.ts';
 import { type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
-import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
-import { uploadRelease } from '../../fleets/upload-release.ts';
+import { describeStranded } from './fleet-messages.ts';
 
 /** Parsed options of `reeve fleet apply`. */
 export interface RawApply {
@@ -71,7 +65,7 @@ async function packFleet({ name, spec, ships, allowSecrets }: FleetFile): Promis
 
 interface ApplyContext {
   readonly context: Context;
-  readonly store: FleetStore;
+  readonly store: Fleets;
   readonly raw: RawApply;
 }
 
@@ -80,28 +74,20 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
   const { output } = context;
   let change: Change | undefined;
   let isUploaded = false;
-  await retryOnConflict(async () => {
-    const before = await store.fleet(name);
+  await store.revise(name, async (before) => {
     change = describeChange(before, spec) ?? describeRepeat(before, raw);
-    if (change === undefined) return 'written';
-    if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, await store.hosts());
+    if (change === undefined) return undefined;
+    if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, (await store.read()).hosts);
     if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
-    if (raw.dryRun === true) return 'written';
-    if (release !== undefined && !isUploaded) {
-      await uploadRelease(store, release, clientTls(context.settings.tls));
-      isUploaded = true;
-    }
-    const { comment, skipCheck: skipsCheck } = raw;
-    const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
-    return store.write(
-      name,
-      withRevision(before?.record, { ...next, ...(skipsCheck && { skipsCheck }) }, before?.state),
-      before,
-    );
+    if (raw.dryRun === true) return undefined;
+    if (release !== undefined && !isUploaded) await uploadRelease(store, release, clientTls(context.settings.tls).tls);
+    isUploaded = true;
+    const { author = localIdentity(), comment, skipCheck: skipsCheck } = raw;
+    return { spec, author, ...(comment !== undefined && { comment }), ...(skipsCheck && { skipsCheck }) };
   });
   const { revision, text } = change ?? { revision: undefined, text: 'unchanged' };
   const result = change === undefined ? 'unchanged' : raw.dryRun === true ? 'planned' : 'applied';
-  const stranded = change !== undefined && isSwitchedOff(spec) ? await findStranded(store, name) : [];
+  const stranded = change !== undefined && isSwitchedOff(spec) ? await store.findStranded(name) : [];
   await output.show(
     { name, result, revision, release: release && toSummary(release), ...(stranded.length > 0 && { stranded }) },
     () => `${name}  ${text}${describeStranded(name, stranded)}`,
@@ -126,7 +112,7 @@ function describeRelease(name: string, release: ReleaseSummary): string {
 function requireCompatibleHosts(
   { name, spec }: Pick<PackedFleet, 'name' | 'spec'>,
   needs: ReleaseRequirements,
-  hosts: readonly StoredHost[],
+  hosts: readonly HostReport[],
 ): void {
   const agents = hosts.flatMap(({ agent }) => (agent !== undefined && fits(spec, agent) ? [agent] : []));
   const unfit = agents.flatMap((agent) => {
@@ -145,7 +131,7 @@ interface Change {
 }
 
 /** Describes how the spec differs from the stored fleet. Returns undefined if it does not. */
-function describeChange(before: StoredFleet | undefined, spec: FleetSpec): Change | undefined {
+function describeChange(before: Fleet | undefined, spec: FleetSpec): Change | undefined {
   const many = spec.per === 'host' ? `${count(spec.count, 'worker')} per host` : count(spec.count, 'worker');
   const release = spec.release === undefined ? '' : `, release ${spec.release.slice(0, 12)}`;
   if (before === undefined) return { revision: 1, text: `revision 1: starts ${many}${release}` };
@@ -160,7 +146,7 @@ function describeChange(before: StoredFleet | undefined, spec: FleetSpec): Chang
 }
 
 /** An unchanged file is applied again to repeat a check that has stopped its rollout, or to override a check. */
-function describeRepeat(before: StoredFleet | undefined, { skipCheck }: RawApply): Change | undefined {
+function describeRepeat(before: Fleet | undefined, { skipCheck }: RawApply): Change | undefined {
   if (before === undefined || !awaitsCheck(before.record, before.state)) return undefined;
   const latest = latestRevision(before.record).revision;
   if (!skipCheck && before.state.failed?.revision !== latest) return undefined;

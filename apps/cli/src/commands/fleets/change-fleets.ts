@@ -1,20 +1,20 @@
-import { CliError, quote, usageError } from '@reeve/command/cli-error';
+import { notFound, quote, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { requireFleet, resolveAuthor, retryOnConflict, withFleets } from '@reeve/command/fleet-access';
+import { withFleets } from '@reeve/command/fleet-access';
+import { localIdentity } from '@reeve/command/input/local-identity';
 import {
   type FleetSpec,
   findRevision,
   findRollbackTarget,
   isSwitchedOff,
   latestRevision,
-  withRevision,
   withScale,
 } from '@reeve/fleets';
-import type { StoredFleet } from '@reeve/task-store/fleets';
+import type { Fleet } from '@reeve/operations/fleets/fleets';
 import { followRollout } from '../../fleets/follow-rollout.ts';
-import { describeStranded, findStranded } from '../../fleets/stranded-tasks.ts';
 import { changeEach } from '../change-each.ts';
+import { describeStranded, fleetNotFound } from './fleet-messages.ts';
 
 /** Parsed options of commands that create a revision. */
 export interface RawRollback {
@@ -56,16 +56,11 @@ export function rollbackFleet(context: Context, given: RevisionRequest): Promise
     if (found !== undefined)
       return { spec: found.spec, isRollback: true, text: `rolling back to revision ${found.revision}` };
     const kept = record.revisions.map(({ revision }) => revision).join(', ');
-    const facts = {
-      code: 'not_found',
-      exitCode: EXIT_CODES.notFound,
-      advice: `Available revisions: ${kept}. Choose one with --to.`,
-    } as const;
-    throw new CliError(
-      facts,
+    throw notFound(
       to === undefined
         ? `Fleet ${given.name} has no earlier revision to roll back to, apart from any that failed`
         : `Revision ${to} not found`,
+      `Available revisions: ${kept}. Choose one with --to.`,
     );
   });
 }
@@ -76,8 +71,8 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
     changeEach(context, names, {
       about: (name) => ({ name }),
       change: async (name) => {
-        const stranded = await findStranded(store, name);
-        await retryOnConflict(async () => store.remove(await requireFleet(store, name)));
+        const stranded = await store.findStranded(name);
+        if (!(await store.delete(name))) throw fleetNotFound(name);
         return {
           value: { name, result: 'deleted', ...(stranded.length > 0 && { stranded }) },
           text: `${name}  deleted; its workers exit after finishing their tasks${describeStranded(name, stranded)}`,
@@ -90,22 +85,20 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
 async function revise(
   context: Context,
   { name, raw }: RevisionRequest,
-  change: (fleet: StoredFleet) => { readonly spec: FleetSpec; readonly text: string; readonly isRollback?: true },
+  change: (fleet: Fleet) => { readonly spec: FleetSpec; readonly text: string; readonly isRollback?: true },
 ): Promise<ExitCode> {
-  const { comment } = raw;
+  const { author = localIdentity(), comment } = raw;
   return withFleets(context, async (store) => {
-    let result = { revision: 0, text: '', isOff: false };
-    await retryOnConflict(async () => {
-      const fleet = await requireFleet(store, name);
-      const { spec, text, isRollback } = change(fleet);
-      const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
-      const record = withRevision(fleet.record, { ...next, ...(isRollback && { isRollback }) }, fleet.state);
-      result = { revision: latestRevision(record).revision, text, isOff: isSwitchedOff(spec) };
-      return store.write(name, record, fleet);
+    let result = { text: '', isOff: false };
+    const revision = await store.revise(name, (fleet) => {
+      if (fleet === undefined) throw fleetNotFound(name);
+      const { text, ...next } = change(fleet);
+      result = { text, isOff: isSwitchedOff(next.spec) };
+      return { ...next, author, ...(comment !== undefined && { comment }) };
     });
-    const stranded = result.isOff ? await findStranded(store, name) : [];
+    const stranded = result.isOff ? await store.findStranded(name) : [];
     await context.output.show(
-      { name, revision: result.revision, ...(stranded.length > 0 && { stranded }) },
+      { name, revision, ...(stranded.length > 0 && { stranded }) },
       () => `${name}  ${result.text}${describeStranded(name, stranded)}`,
     );
     return raw.wait === true ? followRollout(context, store, [name]) : EXIT_CODES.ok;

@@ -1,15 +1,15 @@
 import { formatDuration } from '@reeve/base';
-import type { Client } from '@reeve/client';
-import { CliError, quote } from '@reeve/command/cli-error';
-import { type Context, withClient } from '@reeve/command/context';
+import { notFound, quote } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { retryOnConflict } from '@reeve/command/fleet-access';
+import { withFleets } from '@reeve/command/fleet-access';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import type { HostReport } from '@reeve/fleets';
 import { type HostDrain, isDrained } from '@reeve/fleets';
 import { waitForFleetWorkers } from '@reeve/hosts/deploy/wait-for-workers';
-import type { StoredHost } from '@reeve/task-store/fleets';
+import type { Host } from '@reeve/operations/fleets/fleets';
 import { formatResources } from '@reeve/tasks/resources';
 
 interface DrainRequest {
@@ -18,15 +18,9 @@ interface DrainRequest {
   readonly waitMs: number | undefined;
 }
 
-/** A host that runs workers or an agent. */
-interface Host extends StoredHost {
-  /** The number of workers registered from this host. */
-  readonly workers: number;
-}
-
 export async function listHosts(context: Context): Promise<ExitCode> {
   const { output } = context;
-  const hosts = await withClient(context, (client) => readHosts(context, client));
+  const hosts = await withFleets(context, (store) => store.listHosts({ signal: context.signal }));
   if (output.format === 'json') for (const host of hosts) await output.json(host);
   else if (hosts.length === 0)
     output.note(
@@ -53,56 +47,24 @@ export function resumeHosts(context: Context, names: readonly string[]): Promise
 }
 
 async function changeHosts(context: Context, names: readonly string[], drain: HostDrain | undefined) {
-  const { FleetStore } = await import('@reeve/task-store/fleets');
-  const { output, settings } = context;
-  return withClient(context, async (client) => {
-    const hosts = await readHosts(context, client);
-    requireKnown(names, hosts);
-    const store = new FleetStore(client, settings.root);
-    await retryOnConflict(() => store.drain(names, drain));
+  const { output, signal } = context;
+  return withFleets(context, async (store) => {
+    const hosts = await store.listHosts({ signal });
+    const unknown = names.find((name) => !hosts.some(({ host }) => host === name));
+    if (unknown !== undefined)
+      throw notFound(`Host ${quote(unknown)} not found`, 'Run "reeve hosts list" to see all hosts.');
+    await store.drain(names, drain);
     const text = drain === undefined ? 'resumed' : 'drained; its workers take no new tasks';
     for (const host of names) await output.show({ host, drain }, () => `${host}  ${text}`);
-    const isAvailable = (host: StoredHost) => host.agent !== undefined && !isDrained(host, Date.now());
+    const isAvailable = (host: HostReport) => host.agent !== undefined && !isDrained(host, Date.now());
     const hasFleets = hosts.some(({ host, agent }) => names.includes(host) && (agent?.workers.length ?? 0) > 0);
-    if (drain !== undefined && hasFleets && !(await store.hosts()).some(isAvailable)) {
+    if (drain !== undefined && hasFleets && !(await store.read()).hosts.some(isAvailable)) {
       output.note(
         'No other host can run fleet workers, so their tasks wait. Start an agent elsewhere. To stop idle workers here, scale their fleet to 0.',
       );
     }
     return EXIT_CODES.ok;
   });
-}
-
-/** @throws CliError `not_found` */
-function requireKnown(names: readonly string[], hosts: readonly Host[]): void {
-  const unknown = names.find((name) => !hosts.some(({ host }) => host === name));
-  if (unknown === undefined) return;
-  const facts = {
-    code: 'not_found',
-    exitCode: EXIT_CODES.notFound,
-    advice: 'Run "reeve hosts list" to see all hosts.',
-  } as const;
-  throw new CliError(facts, `Host ${quote(unknown)} not found`);
-}
-
-/** Lists the hosts that have an agent or workers, or are drained. */
-export async function readHosts({ settings, signal }: Context, client: Client): Promise<readonly Host[]> {
-  const [{ isHostName }, { FleetStore }, { MembershipReader }, { Layout }] = await Promise.all([
-    import('@reeve/fleets'),
-    import('@reeve/task-store/fleets'),
-    import('@reeve/sdk/following'),
-    import('@reeve/tasks'),
-  ]);
-  const [stored, workers] = await Promise.all([
-    new FleetStore(client, settings.root).hosts(),
-    new MembershipReader(client, new Layout(settings.root), { signal }).workers(),
-  ]);
-  const placed = workers.flatMap(({ record }) => record?.host ?? []).filter(isHostName);
-  const names = new Set([...stored.map(({ host }) => host), ...placed]);
-  return [...names].toSorted().map((host) => ({
-    ...(stored.find((known) => known.host === host) ?? { host }),
-    workers: placed.filter((name) => name === host).length,
-  }));
 }
 
 function buildColumns(now: number) {
@@ -131,7 +93,7 @@ function buildColumns(now: number) {
   ];
 }
 
-function memoryText(agent: StoredHost['agent']): string {
+function memoryText(agent: HostReport['agent']): string {
   return agent === undefined || agent.memoryMb === 0 ? '' : `${agent.memoryMb} MiB`;
 }
 

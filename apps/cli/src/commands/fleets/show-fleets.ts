@@ -1,8 +1,9 @@
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { requireFleet, withFleets } from '@reeve/command/fleet-access';
+import { withFleets } from '@reeve/command/fleet-access';
 import { count, formatTime } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
+import type { HostReport } from '@reeve/fleets';
 import {
   describeRefusal,
   type HostedWorker,
@@ -11,16 +12,15 @@ import {
   listFleetWorkers,
   rolloutProgress,
 } from '@reeve/fleets';
-import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
+import type { Fleet } from '@reeve/operations/fleets/fleets';
 import { describeWatch } from '../../fleets/describe-watch.ts';
 import { isEmpty } from '../../fleets/follow-rollout.ts';
+import { fleetNotFound } from './fleet-messages.ts';
 
 /** `reeve fleet list`. */
-export async function listFleets({ output, ...rest }: Context): Promise<ExitCode> {
-  const { fleets, hosts } = await withFleets({ output, ...rest }, async (store) => ({
-    fleets: await store.fleets(),
-    hosts: await store.hosts(),
-  }));
+export async function listFleets(context: Context): Promise<ExitCode> {
+  const { output } = context;
+  const { fleets, hosts } = await withFleets(context, (store) => store.read());
   if (output.format === 'json') {
     for (const fleet of fleets) await output.json(toFleetReport(fleet, hosts));
     return EXIT_CODES.ok;
@@ -33,10 +33,9 @@ export async function listFleets({ output, ...rest }: Context): Promise<ExitCode
 /** `reeve fleet get`. */
 export async function getFleet(context: Context, name: string): Promise<ExitCode> {
   const { output } = context;
-  const { fleet, hosts } = await withFleets(context, async (store) => ({
-    fleet: await requireFleet(store, name),
-    hosts: await store.hosts(),
-  }));
+  const { fleets, hosts } = await withFleets(context, (store) => store.read());
+  const fleet = fleets.find((one) => one.name === name);
+  if (fleet === undefined) throw fleetNotFound(name);
   const { record, state } = fleet;
   await output.show(
     { ...toFleetReport(fleet, hosts), revisions: record.revisions, workers: listFleetWorkers(name, hosts) },
@@ -64,7 +63,7 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
 }
 
 /** Describes the check or the watch of the last rollout, unless the problem already does. */
-function describeRollout({ record, state: { check, failed, watch } }: StoredFleet): string | undefined {
+function describeRollout({ record, state: { check, failed, watch } }: Fleet): string | undefined {
   if (check?.outcome === 'running') return `Checking revision ${check.revision} on ${check.host}.`;
   const refusal = check && check.revision !== failed?.revision ? describeRefusal(check) : undefined;
   if (refusal !== undefined) return `Revision ${check?.revision} was not deployed: ${refusal}`;
@@ -72,17 +71,17 @@ function describeRollout({ record, state: { check, failed, watch } }: StoredFlee
   return `${describeWatch(latestRevision(record).spec.roll)}, until ${formatTime(watch.until, Date.now())}.`;
 }
 
-function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
+function toFleetReport(fleet: Fleet, hosts: readonly HostReport[]): object {
   const { revision, spec } = latestRevision(fleet.record);
   return { name: fleet.name, revision, ...rolloutProgress(fleet, hosts, Date.now()), ...fleet.state, spec };
 }
 
-function columns(hosts: readonly StoredHost[]) {
+function columns(hosts: readonly HostReport[]) {
   return [
-    { head: 'FLEET', text: ({ name }: StoredFleet) => name },
+    { head: 'FLEET', text: ({ name }: Fleet) => name },
     {
       head: 'HEALTHY',
-      text: (fleet: StoredFleet) => {
+      text: (fleet: Fleet) => {
         const { healthy, wanted } = rolloutProgress(fleet, hosts, Date.now());
         return `${healthy}/${wanted}`;
       },
@@ -90,21 +89,21 @@ function columns(hosts: readonly StoredHost[]) {
     },
     {
       head: 'REVISION',
-      text: ({ record }: StoredFleet) => String(latestRevision(record).revision),
+      text: ({ record }: Fleet) => String(latestRevision(record).revision),
       align: 'right' as const,
     },
     {
       head: 'RELEASE',
-      text: ({ record }: StoredFleet) => {
+      text: ({ record }: Fleet) => {
         const { release, handlers } = latestRevision(record).spec;
         return release?.slice(0, 12) ?? (handlers.length > 0 ? 'host files' : 'none (commands)');
       },
     },
-    { head: 'STATE', text: (fleet: StoredFleet) => stateText(fleet, hosts) },
+    { head: 'STATE', text: (fleet: Fleet) => stateText(fleet, hosts) },
   ];
 }
 
-function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
+function stateText(fleet: Fleet, hosts: readonly HostReport[]): string {
   const { record, state } = fleet;
   if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
   if (isEmpty(rolloutProgress(fleet, hosts, Date.now()))) return 'scaled to zero';

@@ -148,7 +148,7 @@ function addSubcommands(command: Command, act: Act): void {
         'Download the large values of all live and archived tasks of the namespace, and check their hashes. Exits with 1 if one is missing or corrupt.',
       ),
   ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-verify.ts')).verifyHistory(context)),
+    act(self, async (context) => (await import('./history-actions.ts')).verifyHistory(context)),
   );
   withSettings(
     command
@@ -158,7 +158,7 @@ function addSubcommands(command: Command, act: Act): void {
         'Give up the large values that the blob store lacks, in all namespaces. Tasks that wait for them fail with blob_missing, without running their undos. If no history process has a working store, the next one keeps its store, even an empty one.',
       ),
   ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-accept-loss.ts')).acceptLoss(context)),
+    act(self, async (context) => (await import('./history-actions.ts')).acceptLoss(context)),
   );
   withSettings(
     command
@@ -166,7 +166,7 @@ function addSubcommands(command: Command, act: Act): void {
       .summary('Stop expecting a standby')
       .description('Stop reporting a missing history standby in all namespaces, after you have removed it on purpose.'),
   ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-forget-standby.ts')).forgetStandby(context)),
+    act(self, async (context) => (await import('./history-actions.ts')).expectNoStandby(context)),
   );
   withSettings(
     command
@@ -180,7 +180,7 @@ function addSubcommands(command: Command, act: Act): void {
         'Also stop recording deletions for the database, and give up its blobs, because it will not be used again',
       ),
   ).action((raw: { readonly forget?: true }, self: Command) =>
-    act(self, async (context) => (await import('./history-disable.ts')).disableHistory(context, raw)),
+    act(self, async (context) => (await import('./history-actions.ts')).disable(context, raw)),
   );
 }
 

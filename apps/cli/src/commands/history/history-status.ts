@@ -3,16 +3,15 @@ import { request as httpsRequest } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { messageOf } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
-import { CliError } from '@reeve/command/cli-error';
+import { notFound } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPem } from '@reeve/command/input/tls-files';
 import { type Detail, renderDetails } from '@reeve/command/output/details';
 import { count, formatBytes, formatTime, withThousands } from '@reeve/command/output/format';
-import { MembershipReader } from '@reeve/sdk/following';
+import { readHistoryHealth } from '@reeve/operations/history/manage-history';
 import type { HistoryFailure, HistoryStatus } from '@reeve/task-index';
-import { findMissingStandby, type HistoryState, HistoryStore, listBlobProblems } from '@reeve/task-store';
-import { type HistoryGap, type HistoryServerRecord, Layout, listBlobWaits } from '@reeve/tasks';
+import type { HistoryGap, HistoryServerRecord } from '@reeve/tasks';
 
 const ANSWER_MS_MAX = 6_000;
 const NAMED_TASKS_MAX = 5;
@@ -32,17 +31,11 @@ type ServerReport = HistoryServerRecord & { readonly status?: HistoryStatus; rea
 /** Exits with 1 unless an archiver is running and can write, and the blob store has no problem. */
 export async function showHistoryStatus(context: Context): Promise<ExitCode> {
   const { settings, output } = context;
-  const [state, awaitingBlob] = await withClient(context, (client) =>
-    Promise.all([
-      new HistoryStore(client, settings.root).read(),
-      new MembershipReader(client, new Layout(settings.root), {}).workers().then(listBlobWaits),
-    ]),
-  );
-  if (state === undefined) {
-    const advice = 'Start it with "reeve serve" or "reeve history".';
-    throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, advice }, 'Task history is not enabled');
-  }
-  const servers = await Promise.all(state.servers.map((server) => queryServer(context, server, state)));
+  const state = await withClient(context, (client) => readHistoryHealth(client, settings.root));
+  if (state === undefined)
+    throw notFound('Task history is not enabled', 'Start it with "reeve serve" or "reeve history".');
+  const { blobProblems, awaitingBlob, standby } = state;
+  const servers = await Promise.all(state.servers.map((server) => queryServer(context, server, state.token)));
   context.stop.throwIfAborted();
   const archiver = servers.find(({ status }) => status?.role === 'archiver')?.status;
   const { role: _, ...figures } = archiver ?? servers.find(({ status }) => status)?.status ?? { role: undefined };
@@ -51,10 +44,8 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
       ? 'No history process is connected: it may be stopped, frozen or cut off from the coordinators.'
       : 'No archiver answers.';
   const archiving = (servers.length > 0 ? state.problem : undefined) ?? (archiver === undefined ? absence : undefined);
-  const blobProblems = listBlobProblems(state);
   const problem = archiving ?? blobProblems[0]?.message;
   const report = { namespace: settings.place.namespace, healthy: problem === undefined, problem, ...figures };
-  const standby = findMissingStandby(state);
   const now = Date.now();
   await output.show(
     { ...report, servers, gaps: state.gaps, blobProblems, lost: state.lost, awaitingBlob, missingStandby: standby },
@@ -78,7 +69,7 @@ export async function showHistoryStatus(context: Context): Promise<ExitCode> {
 async function queryServer(
   context: Context,
   server: HistoryServerRecord,
-  { token }: HistoryState,
+  token: string | undefined,
 ): Promise<ServerReport> {
   const { place, tls } = context.settings;
   const url = `${server.address}/v1/namespaces/${place.namespace}/status`;

@@ -4,30 +4,13 @@ import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { ago, withThousands } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
-import type { CallOptions, Reeve } from '@reeve/sdk';
+import { listOutboxes, type OutboxStatus } from '@reeve/operations/query/outboxes';
 import { getSession } from '@reeve/sdk/following';
-import { readOutboxes } from '@reeve/task-store';
-import {
-  findCurrentReport,
-  listOutboxProblems,
-  type OutboxProblem,
-  type OutboxReport,
-  type OutboxState,
-} from '@reeve/tasks';
-
-export interface OutboxStatus extends OutboxState {
-  readonly problems: readonly OutboxProblem[];
-}
-
-async function readOutboxStatuses(reeve: Reeve, options: CallOptions): Promise<readonly OutboxStatus[]> {
-  const { connection, layout } = getSession(reeve);
-  const states = await connection.run((client, request) => readOutboxes(client, layout, request), options);
-  return states.map((state) => ({ ...state, problems: listOutboxProblems(state, Date.now()) }));
-}
+import { findCurrentReport, type OutboxReport } from '@reeve/tasks';
 
 export async function showOutboxes(context: Context, name: string | undefined): Promise<undefined> {
   const { output, signal } = context;
-  const all = await withReeve(context, (reeve) => readOutboxStatuses(reeve, { signal }));
+  const all = await withReeve(context, (reeve) => listOutboxes(getSession(reeve), { signal }));
   const outboxes = all.filter((outbox) => outbox.name === (name ?? outbox.name));
   if (name !== undefined && outboxes.length === 0) {
     const facts = {

@@ -4,9 +4,9 @@ import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { renderTable } from '@reeve/command/output/table';
-import { checkRateTarget, getSession, limitKeys, readKeyLimits, readRateLimits } from '@reeve/sdk/following';
-import { releaseHolds, ThrottleReader } from '@reeve/task-store';
-import { findNamedKeys, flattenKeyLimits, LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
+import { listLimitedKeys, releaseKey } from '@reeve/operations/limits/limited-keys';
+import { checkRateTarget, getSession, limitKeys } from '@reeve/sdk/following';
+import { LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
 import { withEach } from './pause-actions.ts';
 import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';
@@ -18,37 +18,18 @@ export interface RawKeySet extends RawRate {
 
 interface Key extends RateFields {
   readonly key: string;
-  readonly limit?: number;
-  readonly heldUntil?: number;
+  readonly limit: number | undefined;
+  readonly heldUntil: number | undefined;
 }
 
 export async function listKeys(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
-  const [families, rates, holds] = await withReeve(context, (reeve) => {
+  const found = await withReeve(context, (reeve) => {
     const { connection, layout } = getSession(reeve);
-    return connection.run(
-      (client, request) =>
-        Promise.all([
-          readKeyLimits(client, layout, request),
-          readRateLimits(client, layout, request),
-          new ThrottleReader(client, layout, request).readHolds(),
-        ]),
-      { signal },
-    );
+    return connection.run((client, request) => listLimitedKeys(client, layout, request), { signal });
   });
   const now = Date.now();
-  const limits = flattenKeyLimits(families);
-  const current = holds.filter(({ until }) => until > now).sort((a, b) => a.until - b.until);
-  const held = new Map(current.map(({ key, until }) => [key, until]));
-  const keys = [...new Set([...limits.keys(), ...rates.key.keys(), ...held.keys()])].sort().map((key): Key => {
-    const [limit, heldUntil] = [limits.get(key), held.get(key)];
-    return {
-      key,
-      ...(limit !== undefined && { limit }),
-      ...toRateFields(rates.key.get(key)),
-      ...(heldUntil && { heldUntil }),
-    };
-  });
+  const keys = found.map(({ key, limit, rate, heldUntil }): Key => ({ key, limit, ...toRateFields(rate), heldUntil }));
   const columns = [
     { head: 'KEY', text: ({ key }: Key) => key },
     { head: 'LIMIT', text: ({ limit }: Key) => String(limit ?? ''), align: 'right' as const },
@@ -89,10 +70,7 @@ export async function releaseKeys(context: Context, names: readonly string[]): P
   const { output, signal } = context;
   for (const name of names) checkRateTarget({ kind: 'key', name });
   return withEach(context, names, async (client, layout, key) => {
-    const all = await new ThrottleReader(client, layout, { signal }).readHolds();
-    const holds = all.filter((hold) => findNamedKeys(key, [hold.key]).length > 0);
-    await releaseHolds(client, holds, { signal });
-    const done = holds.length === 0 ? 'was not held' : 'released';
+    const done = (await releaseKey(client, layout, { key, signal })) ? 'released' : 'was not held';
     await output.show({ key, done }, () => `${key}  ${done}`);
   });
 }

@@ -5,9 +5,12 @@ import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { count } from '@reeve/command/output/format';
 import { barStream, showProgress } from '@reeve/command/output/progress';
+import { withAuditLog } from '@reeve/operations/audit/write-audit';
 import type { Reeve, RetryFlags } from '@reeve/sdk';
 import type { ChangeOrder, ChangeProgress, Selection } from '@reeve/sdk/changing';
+import { changeTasks, getSession, selectTasks } from '@reeve/sdk/changing';
 import type { Change, ChangeChoice } from '@reeve/task-index';
+import { isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { prompt } from '../../input/prompt.ts';
 import {
   countsText,
@@ -67,7 +70,7 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
       'Confirmation is required when not running interactively; nothing was changed',
       'Pass --yes, or --dry-run to count the matching tasks.',
     );
-  await requirePlausibleTimes(raw);
+  requirePlausibleTimes(raw);
   const { upTo = Date.now() } = raw;
   const filter = (await toFilter(raw, Math.min(upTo, Date.now()))) ?? {};
   const once = raw.includeOnce === true ? { once: 'too' as const } : {};
@@ -92,15 +95,17 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
     )
       return EXIT_CODES.ok;
     context.onChange?.({ tasks: taskIds.length });
-    const { withBulkAudit } = await import('../../audit/bulk-audit.ts');
-    return withBulkAudit(context, { reeve, what }, (audit) =>
-      changeAll(context, reeve, { raw, what, upTo, audit, ...selection }),
+    const call = { by: localIdentity(), unverified: true, call: `reeve tasks ${what}` } as const;
+    return withAuditLog(
+      getSession(reeve),
+      (record) =>
+        changeAll(context, reeve, { raw, what, upTo, audit: (step) => record({ ...step, ...call }), ...selection }),
+      () => output.note('Warning: the audit log lacks some of the changed tasks.'),
     );
   });
 }
 
-async function requirePlausibleTimes(raw: RawChange): Promise<void> {
-  const { isMistakenTimestamp, TIME_FIELDS } = await import('@reeve/task-index');
+function requirePlausibleTimes(raw: RawChange): void {
   const wrong = TIME_FIELDS.find((name) => isMistakenTimestamp(name, Number(raw[name])));
   if (wrong === undefined) return;
   throw usageError(
@@ -114,7 +119,6 @@ async function scanTasks(
   reeve: Reeve,
   { choice, raw }: { readonly choice: ChangeChoice; readonly raw: RawChange },
 ): Promise<Selection> {
-  const { getSession, selectTasks } = await import('@reeve/sdk/changing');
   const progress = showProgress({ label: 'tasks scanned', total: 0, stream: barStream(output) });
   try {
     return await selectTasks(getSession(reeve), choice, {
@@ -156,7 +160,6 @@ async function changeAll(
   { raw, what, upTo, audit, taskIds, finishedUntil, queuedUntil, stillFitting, scope, incomplete }: BulkChange,
 ): Promise<ExitCode> {
   const { output, signal: stop } = context;
-  const { getSession, changeTasks } = await import('@reeve/sdk/changing');
   const late = new AbortController();
   stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
   const { signal } = late;

@@ -1,12 +1,12 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
-import type { RequestOptions } from '@reeve/client';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import { moveTask } from '@reeve/operations/changes/move-task';
 import type { Reeve, RetryResult, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
+import { getSession, notErasedError, TaskDeleter } from '@reeve/sdk/changing';
 import { taskIdOf } from '@reeve/sdk/requests';
-import type { TaskChangesStore } from '@reeve/task-store';
 import { defined } from '../../input/defined.ts';
 import { formatRetryPlan } from '../../output/retry-plan.ts';
 import { changeEach } from '../change-each.ts';
@@ -67,11 +67,10 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
   if (isByFilter(ids, raw)) return changeMatching(context, 'move', raw);
   const { to } = raw;
   return changeTasks(context, ids, async (task, reeve) => {
-    const rule = 'only waiting tasks that have never started can be moved';
     // The store sees only the attempts that have ended.
-    if ((await task.describe()).state !== 'waiting') throw await wrongStateError(task, rule);
-    const moved = await withChangesStore(context, reeve, (store, request) => store.move([task.taskId], to, request));
-    if (moved.length === 0) throw await wrongStateError(task, rule);
+    const isWaiting = (await task.describe()).state === 'waiting';
+    if (!isWaiting || !(await moveTask(getSession(reeve), task.taskId, { to, signal: context.signal })))
+      throw await wrongStateError(task, 'only waiting tasks that have never started can be moved');
     return `moved to ${to}`;
   });
 }
@@ -80,7 +79,6 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
   if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
   return changeTasks(context, ids, async (task, reeve) => {
     const { signal } = context;
-    const { getSession, notErasedError, TaskDeleter } = await import('@reeve/sdk/changing');
     const deleted = await new TaskDeleter(getSession(reeve)).delete([task.taskId], { signal });
     const { history } = getSession(reeve);
     const isArchived = () =>
@@ -97,17 +95,6 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
     if ((await history.erase([task.taskId], { signal })) === 'pending') throw notErasedError();
     return 'deleted';
   });
-}
-
-type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
-
-async function withChangesStore({ signal }: Context, reeve: Reeve, work: StoreWork): Promise<readonly TaskId[]> {
-  const [{ getSession }, { TaskChangesStore: Store }] = await Promise.all([
-    import('@reeve/sdk/following'),
-    import('@reeve/task-store'),
-  ]);
-  const { connection, layout } = getSession(reeve);
-  return connection.runGuarded((client, request) => work(new Store(client, layout), request), { signal });
 }
 
 /** Builds the error for a task whose state does not allow the change. @throws ReeveError `task_unknown` */

@@ -3,6 +3,7 @@ import type { ExitCode } from '@reeve/command/exit-codes';
 import { ago, describeStatus, describeWork, paintState, tagsText } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
+import { readWaitingReasons } from '@reeve/operations/query/listed-reasons';
 import type { Reeve, TaskSummary } from '@reeve/sdk';
 import { decryptPage, getSession, listWithArchived, MatchingTasks } from '@reeve/sdk/changing';
 import { taskIdOf } from '@reeve/sdk/requests';
@@ -52,9 +53,7 @@ async function print({ output, signal }: Context, reeve: Reeve, tasks: readonly 
   else if (tasks.length > 0) {
     const unfinished = tasks.filter(({ state }) => state === 'waiting' || state === 'running');
     const reasons =
-      unfinished.length === 0
-        ? undefined
-        : await (await import('./list-reasons.ts')).readWaitingReasons(reeve, unfinished, signal);
+      unfinished.length === 0 ? undefined : await readWaitingReasons(getSession(reeve), unfinished, signal);
     const details = { head: 'DETAILS', text: (task: TaskSummary) => reasons?.get(task.taskId) ?? formatDetails(task) };
     await output.line(renderTable([...buildColumns(output, tasks, Date.now()), details], tasks, output));
   }

@@ -1,7 +1,7 @@
 import { CliError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { fleetToken } from '@reeve/command/fleet-access';
+import { withFleets } from '@reeve/command/fleet-access';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { count } from '@reeve/command/output/format';
 import {
@@ -37,7 +37,7 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
     const access = {
       workers: () => reeve.workers({ signal }),
-      token: () => fleetToken(context),
+      token: () => withFleets(context, (fleets) => fleets.ensureToken()),
       ...clientTls(context.settings.tls),
     };
     const { keyring } = getSession(reeve).connection;

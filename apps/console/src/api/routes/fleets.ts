@@ -8,10 +8,9 @@ import {
   latestRevision,
   listFleetWorkers,
   rolloutProgress,
-  withRevision,
   withScale,
 } from '@reeve/fleets';
-import { ReeveError } from '@reeve/sdk';
+import { type Fleet, Fleets } from '@reeve/operations/fleets/fleets';
 import { getSession } from '@reeve/sdk/following';
 import { FleetStore, fetchFromHost, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import * as z from 'zod';
@@ -29,8 +28,6 @@ const WORKERS_MAX = 99_999;
 const COMMENT_MAX = 500;
 const LINES_MAX = 1_000;
 const LOG_TIMEOUT_MS = 5_000;
-/** Maximum attempts to write a revision when concurrent changes conflict. */
-const ATTEMPTS_MAX = 5;
 
 const workerCount = z.int().min(0).max(WORKERS_MAX);
 const comment = z.string().max(COMMENT_MAX).optional().describe('Comment on the new revision.');
@@ -184,25 +181,17 @@ async function revise(
   change: (record: FleetRecord) => Pick<FleetRevision, 'spec' | 'isRollback'>,
 ): Promise<z.infer<typeof responses.revisedFleet>> {
   const { connection, layout } = getSession(state.reeve);
-  const withStore = <T>(work: (store: FleetStore) => Promise<T>) =>
-    connection.run((client) => work(new FleetStore(client, layout.root)), { signal });
-  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
-    const fleet = (await withStore((store) => store.fleets())).find((one) => one.name === name);
+  let current = 0;
+  const plan = (fleet: Fleet | undefined) => {
     if (fleet === undefined) throw fleetNotFound(name);
     const [latest, changed] = [latestRevision(fleet.record), change(fleet.record)];
-    if (isDeepStrictEqual(changed.spec, latest.spec)) return { name, revision: latest.revision };
-    const next = {
-      ...changed,
-      at: Date.now(),
-      author: formatAuthor(caller),
-      ...(body.comment && { comment: body.comment }),
-    };
-    const record = withRevision(fleet.record, next, fleet.state);
-    if ((await withStore((store) => store.write(name, record, fleet))) !== 'written') continue;
-    state.caches.fleets.expire();
-    return { name, revision: latestRevision(record).revision };
-  }
-  throw new ReeveError({ code: 'refused', advice: 'Try again.' }, 'The update conflicted with concurrent changes.');
+    current = latest.revision;
+    if (isDeepStrictEqual(changed.spec, latest.spec)) return undefined;
+    return { ...changed, author: formatAuthor(caller), ...(body.comment && { comment: body.comment }) };
+  };
+  const added = await connection.run((client) => new Fleets(client, layout.root).revise(name, plan), { signal });
+  state.caches.fleets.expire();
+  return { name, revision: added ?? current };
 }
 
 /** Fetches the log from the agent on the worker's host. @throws ApiError `not_found` or `worker_gone` */

@@ -1,8 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type HostDrain, isHostName } from '@reeve/fleets';
-import { ReeveError } from '@reeve/sdk';
-import { getSession, MembershipReader } from '@reeve/sdk/following';
-import { FleetStore } from '@reeve/task-store/fleets';
+import { Fleets } from '@reeve/operations/fleets/fleets';
+import { getSession } from '@reeve/sdk/following';
 import type { Layout } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
@@ -13,8 +12,6 @@ import * as responses from '../schemas/responses.ts';
 
 const REASON_MAX = 500;
 const YEAR_MS = 366 * 24 * 3_600_000;
-/** Maximum attempts to write a drain when concurrent changes conflict. */
-const ATTEMPTS_MAX = 3;
 const DRAIN_RULE = 'must be {"reason": "new disk", "forMs": 3600000}, {} or false';
 
 const settings = z.strictObject({
@@ -75,18 +72,11 @@ async function drainHost(
   host: string,
   drain: HostDrain | undefined,
 ): Promise<void> {
-  const store = new FleetStore(client, layout.root);
-  const [hosts, workers] = await Promise.all([store.hosts(), new MembershipReader(client, layout, request).workers()]);
-  const isKnown = hosts.some((known) => known.host === host) || workers.some(({ record }) => record?.host === host);
+  const fleets = new Fleets(client, layout.root);
+  const isKnown = (await fleets.listHosts(request)).some((known) => known.host === host);
   if (!isHostName(host) || (!isKnown && drain !== undefined)) {
     const advice = 'GET /api/v1/workers lists the hosts.';
     throw new ApiError({ code: 'not_found', advice }, `No worker runs on host "${excerpt(host)}".`);
   }
-  for (let tries = 1; tries <= ATTEMPTS_MAX; tries += 1) {
-    const written = await store.drain([host], drain);
-    if (written === 'written') return;
-    if (written !== 'changed_meanwhile') break;
-  }
-  const advice = 'Start a master, and try again.';
-  throw new ReeveError({ code: 'not_initialised', advice }, 'No master has created the folder of hosts yet.');
+  await fleets.drain([host], drain);
 }

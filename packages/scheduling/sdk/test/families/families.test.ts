@@ -1,6 +1,7 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { ignoreCodes } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
+import { toComparable, toCopy } from '@reeve/operations/copied-records';
 import { ChildTasks, type StepPlacement } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildRequest } from '@reeve/sdk-core/in-handler';
 import {
@@ -17,7 +18,6 @@ import {
   type UniqueTask,
   writeMulti,
 } from '@reeve/task-store';
-import { toComparable, toCopy } from '@reeve/task-store/copied-records';
 import { DeletionStore } from '@reeve/task-store/families';
 import {
   bucketOf,

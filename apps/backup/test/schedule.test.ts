@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { backUpAlone } from '@reeve/backup/backup-schedule';
 import { deferred } from '@reeve/base';
+import { backUpAlone } from '../src/backup-schedule.ts';
 import { createRepository } from './memory-repository.ts';
 
 const isDue = async () => true;

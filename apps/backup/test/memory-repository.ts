@@ -1,8 +1,8 @@
-import type { Manifest } from '@reeve/backup/repository/manifest';
-import { Repository } from '@reeve/backup/repository/repository';
-import { FileWriter, ObjectWriter } from '@reeve/backup/repository/stored-files';
 import { collect } from '@reeve/history/backup';
 import { hashBlob } from '@reeve/task-store';
+import type { Manifest } from '../src/repository/manifest.ts';
+import { Repository } from '../src/repository/repository.ts';
+import { FileWriter, ObjectWriter } from '../src/repository/stored-files.ts';
 
 /** @param beforeCall runs before each call of the backend, so that a test can interleave others */
 export function createRepository(beforeCall: () => Promise<void> = async () => {}) {

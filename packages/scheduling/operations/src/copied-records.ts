@@ -1,8 +1,8 @@
 import { isRecord, tryParseJson } from '@reeve/base';
 import type { Stat, Znode } from '@reeve/client';
 import { COPIED_CZXID } from '@reeve/schedules';
+import { readOriginalTimes } from '@reeve/task-store';
 import { decodeFamilyRequest, decodeSpec, hasDeadline, isTaskId, RecordError } from '@reeve/tasks';
-import { readOriginalTimes } from '../tasks/original-times.ts';
 
 /*
  * A copy of a znode gets new times, zxids and versions. These functions tell a migration how to keep the ones that tasks

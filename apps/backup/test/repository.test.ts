@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals';
-import { LOCK_EXPIRY_MS, RepositoryLock, withBackupLock } from '@reeve/backup/repository/locks';
-import { decodeManifest, encodeManifest, sortBackups } from '@reeve/backup/repository/manifest';
-import { pruneBackups, selectExpired } from '@reeve/backup/repository/prune';
-import { openRepository, type Repository } from '@reeve/backup/repository/repository';
-import { FileWriter, ObjectWriter, readFile, readLines } from '@reeve/backup/repository/stored-files';
-import { findBackup, verifyBackup } from '@reeve/backup/repository/verify';
-import { StageProgress } from '@reeve/backup/stage-progress';
 import { collect } from '@reeve/history/backup';
 import { hashBlob } from '@reeve/task-store';
 import { seededRandom } from '@reeve/testkit';
+import { LOCK_EXPIRY_MS, RepositoryLock, withBackupLock } from '../src/repository/locks.ts';
+import { decodeManifest, encodeManifest, sortBackups } from '../src/repository/manifest.ts';
+import { pruneBackups, selectExpired } from '../src/repository/prune.ts';
+import { openRepository, type Repository } from '../src/repository/repository.ts';
+import { FileWriter, ObjectWriter, readFile, readLines } from '../src/repository/stored-files.ts';
+import { findBackup, verifyBackup } from '../src/repository/verify.ts';
+import { StageProgress } from '../src/stage-progress.ts';
 import { addBackup, createRepository, makeManifest } from './memory-repository.ts';
 
 const options = { signal: new AbortController().signal, progress: new StageProgress() };

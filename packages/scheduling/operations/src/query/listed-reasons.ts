@@ -1,15 +1,16 @@
-import type { Reeve, TaskId, TaskSummary } from '@reeve/sdk';
-import { explainTasks, getSession, MembershipReader } from '@reeve/sdk/following';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { explainTasks } from '@reeve/sdk-core/waiting/explain-tasks';
+import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
 import { type TaskDescription, TaskStore } from '@reeve/task-store';
-import { BLOB_WAIT, listBlobWaits } from '@reeve/tasks';
+import { BLOB_WAIT, listBlobWaits, type TaskId } from '@reeve/tasks';
+import type { TaskSummary } from './task-list.ts';
 
 /** Returns the reasons of those unfinished tasks that are delayed, suspended, between attempts or waiting for the blob store. */
 export function readWaitingReasons(
-  reeve: Reeve,
+  { connection, layout }: ReeveSession,
   unfinished: readonly TaskSummary[],
   signal: AbortSignal,
 ): Promise<ReadonlyMap<TaskId, string>> {
-  const { connection, layout } = getSession(reeve);
   return connection.run(
     async (client, request) => {
       const waiting = unfinished.filter(({ state }) => state === 'waiting');

@@ -1,14 +1,14 @@
 import { expect, jest, test } from '@jest/globals';
-import { findFreshMs } from '@reeve/backup/backup-schedule';
-import { BlobCopier } from '@reeve/backup/create/blob-copier';
-import { copyUntilStable } from '@reeve/backup/create/copy-until-stable';
-import { listSnapshotBlobs } from '@reeve/backup/create/list-snapshot-blobs';
-import { toSnapshotClient } from '@reeve/backup/create/snapshot-client';
-import { requireSuccessor } from '@reeve/backup/create/take-backup';
-import { ObjectWriter, readBlobIndex } from '@reeve/backup/repository/stored-files';
 import { sleep } from '@reeve/base/timers';
 import { hashBlob } from '@reeve/task-store';
 import { encodeHistoryRecord, Layout, newTaskId } from '@reeve/tasks';
+import { findFreshMs } from '../src/backup-schedule.ts';
+import { BlobCopier } from '../src/create/blob-copier.ts';
+import { copyUntilStable } from '../src/create/copy-until-stable.ts';
+import { listSnapshotBlobs } from '../src/create/list-snapshot-blobs.ts';
+import { toSnapshotClient } from '../src/create/snapshot-client.ts';
+import { requireSuccessor } from '../src/create/take-backup.ts';
+import { ObjectWriter, readBlobIndex } from '../src/repository/stored-files.ts';
 import { createRepository, makeManifest } from './memory-repository.ts';
 
 const toBlob = (id: string) => ({ id, bytes: id.length, sha256: hashBlob(id), preview: '' });

@@ -133,6 +133,15 @@ describe('reeve up', () => {
     expect(watching.stdout).toMatch(/waiting[\s\S]* assigned {2}to worker-1-\S+[\s\S]* succeeded/);
   });
 
+  test('says why a watched task is retried', async () => {
+    const { stdout: id } = await ask('submit', 'fail', '--retries', '1', '--backoff', '2s', '--delay', '1h');
+    const env = { REEVE_CONNECT: cluster.connect, NO_COLOR: '1' };
+    const watching = await startProcess(reeve('tasks', 'watch', id.trim()), { env, ready: /waiting/ });
+    await ask('tasks', 'start', id.trim());
+    await watching.exited;
+    expect(watching.stdout).toMatch(/ waiting {2}attempt 1 failed with \w+: no luck today[\s\S]* failed {2}/);
+  });
+
   test('submits a file of tasks, and submits nothing if one line is invalid', async () => {
     const file = join(temporaryDirectory(), 'tasks.ndjson');
     const lines = Array.from({ length: 300 }, (_, a) =>

@@ -105,7 +105,7 @@ export function describeStatus(status: TaskStatus): string {
     .reduce((line, part) => (line === '' ? part : `${line.replace(/\.$/, '')}, ${part}`), '');
 }
 
-function inOneLine(text: string): string {
+export function inOneLine(text: string): string {
   return text.trim().replaceAll(/(?<!\s)\s*\n\s*/g, ' ');
 }
 

@@ -8,7 +8,7 @@ import { runExample } from '../e2e/documentation/run-example.ts';
 import { reeve } from '../e2e/fleet.ts';
 import { programKey } from '../e2e/program-key.ts';
 
-const NAME = 'guides/other-languages.md';
+const NAME = 'guides/integrations/other-languages.md';
 const page = readFileSync(new URL(`../../docs/${NAME}`, import.meta.url), 'utf8');
 // The first says where the console is: here that is another place.
 const [, ...examples] = examplesIn(NAME, page);

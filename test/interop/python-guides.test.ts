@@ -12,7 +12,7 @@ import { reeve } from '../e2e/fleet.ts';
 import { programKey } from '../e2e/program-key.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
-const guides = join(repository, 'docs/guides');
+const guides = join(repository, 'docs/guides/integrations');
 const tools = join(homedir(), '.cache/reeve-python-tools/bin');
 const examples = readdirSync(guides)
   .filter((name) => name.startsWith('python'))

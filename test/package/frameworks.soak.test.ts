@@ -54,7 +54,7 @@ test.each([
       'reflect-metadata@0.2',
       'rxjs@7',
     );
-    const guide = readFileSync(join(ROOT, 'docs/guides/nestjs.md'), 'utf8');
+    const guide = readFileSync(join(ROOT, 'docs/guides/integrations/nestjs.md'), 'utf8');
     user.write('app.module.ts', /```typescript app\.module\.ts\n(.*?)```/s.exec(guide)?.[1] ?? '');
     user.write('main.ts', NEST_MAIN);
     const options =

@@ -53,7 +53,7 @@ test(
     const user = new Installation();
     user.write('package.json', JSON.stringify({ jest: JEST }));
     user.write('tsconfig.json', JSON.stringify({ compilerOptions: COMPILER }));
-    const guide = readFileSync(join(ROOT, 'docs/guides/nestjs.md'), 'utf8');
+    const guide = readFileSync(join(ROOT, 'docs/guides/integrations/nestjs.md'), 'utf8');
     user.write('app.module.ts', /```typescript app\.module\.ts\n(.*?)```/s.exec(guide)?.[1] ?? '');
     user.write('app.spec.ts', SPEC);
     await user.install(await pack(), ...LIBRARIES);

@@ -48,7 +48,7 @@ type Resolve = (schema: Schema) => Schema;
 const INTRODUCTION = `Paths are relative to \`/api/v1\`, and every request needs an [API key](../operations/access-control.md#api-keys),
 or under \`/browser\` a [task token](http-client.md#createtoken).
 Timestamps are milliseconds since the epoch, and durations end in \`Ms\`. \`GET /openapi.json\` returns the full schemas as OpenAPI 3.1.
-See also the [guide](../guides/http-api.md), [task options](sdk.md#task-options), [filters](bulk-changes.md#filters) and
+See also the [guide](../guides/integrations/http-api.md), [task options](sdk.md#task-options), [filters](rules/bulk-changes.md#filters) and
 [error codes](errors.md#http-errors).`;
 
 /** Renders the HTTP reference from the OpenAPI document that the console serves. */

@@ -1,4 +1,4 @@
-/** The rules of docs/reference/failures.md, judged by a provider that honours idempotency keys. */
+/** The rules of docs/reference/rules/failures.md, judged by a provider that honours idempotency keys. */
 import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import type { RetryRequest } from '@reeve/run-log';

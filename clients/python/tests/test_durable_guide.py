@@ -10,7 +10,7 @@ from .support.cluster import ROOT
 
 
 def test_the_examples_of_the_guide_pass(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    guide = (ROOT / "docs/guides/python-durable-functions.md").read_text()
+    guide = (ROOT / "docs/guides/integrations/python-durable-functions.md").read_text()
     (tmp_path / "durable_guide.py").write_text("\n".join(re.findall(r"```python\n(.*?)```", guide, re.DOTALL)))
     monkeypatch.syspath_prepend(tmp_path)  # pyright: ignore[reportUnknownMemberType]
     tests = [test for name, test in vars(importlib.import_module("durable_guide")).items() if name.startswith("test_")]

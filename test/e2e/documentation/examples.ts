@@ -16,8 +16,8 @@ const TUTORIAL = 'docs/getting-started.md';
 const TESTED_ELSEWHERE = [
   'docs/operations/three-machines.md',
   'docs/operations/runbook.md',
-  'docs/guides/other-languages.md',
-  'docs/guides/python',
+  'docs/guides/integrations/other-languages.md',
+  'docs/guides/integrations/python',
 ];
 
 const pages = readdirSync(join(repository, 'docs'), { encoding: 'utf8', recursive: true })

@@ -83,7 +83,7 @@ test.each([
     const out = temporaryDirectory();
     const esbuild = join(thisBuild.directory, 'node_modules/.bin/esbuild');
     const flags = ['--bundle', '--platform=node', '--log-level=error', `--format=${format}`];
-    const guide = readFileSync(join(thisBuild.directory, 'docs/guides/project-setup.md'), 'utf8');
+    const guide = readFileSync(join(thisBuild.directory, 'docs/guides/integrations/project-setup.md'), 'utf8');
     if (format === 'esm') flags.push(/--banner:js="[^"]+"/.exec(guide)?.[0].replaceAll('"', '') ?? '');
     await succeed([esbuild, 'producer.ts', ...flags, `--outfile=${join(out, name)}`]);
     expect((await succeed([process.execPath, name], out)).stdout).toBe('42\n');

@@ -17,7 +17,9 @@ const read = (page: string) => readFileSync(join(thisBuild.directory, page), 'ut
 
 describeWith('postgresql', POSTGRES)('the outbox guide', () => {
   test('runs the committed tasks of pg, Drizzle, Knex and plain SQL, and none of a rollback', async () => {
-    const examples = examplesIn('guide', read('docs/guides/outbox.md')).filter(({ language }) => language === 'ts');
+    const examples = examplesIn('guide', read('docs/guides/integrations/outbox.md')).filter(
+      ({ language }) => language === 'ts',
+    );
     const [project, database] = [temporaryDirectory(), await Database.start('postgres')];
     linkModules(project);
     writeFileSync(join(project, 'welcome.ts'), examples[0]?.files['welcome.ts'] ?? '');

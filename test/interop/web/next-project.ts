@@ -19,7 +19,11 @@ export class NextProject {
     cpSync(join(ROOT, 'examples/agent'), this.directory, { recursive: true, filter });
     const tarball = await pack();
     this.edit('package.json', (text) => text.replace('file:../..', `file:${tarball}`));
-    for (const [, path = '', text = ''] of `${readGuide('nextjs')}${readGuide('agent-chat')}`.matchAll(
+    for (const [
+      ,
+      path = '',
+      text = '',
+    ] of `${readGuide('integrations/nextjs')}${readGuide('durable/agent-chat')}`.matchAll(
       /```tsx\n\/\/ (\S+)\n(.*?)```/gs,
     )) {
       mkdirSync(dirname(join(this.directory, path)), { recursive: true });
@@ -55,7 +59,7 @@ export class NextProject {
 /** Starts nginx with the locations of the guide, and returns its origin. */
 export async function startNginx(ports: { readonly next: number; readonly api: number }): Promise<string> {
   const [directory, port] = [temporaryDirectory(), await freePort()];
-  const locations = /```nginx\n(.*?)```/s.exec(readGuide('nextjs'))?.[1] ?? '';
+  const locations = /```nginx\n(.*?)```/s.exec(readGuide('integrations/nextjs'))?.[1] ?? '';
   const server = `server { listen 127.0.0.1:${port}; ${locations.replace(':3000', `:${ports.next}`).replace(':7339', `:${ports.api}`)} }`;
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`);
   const main = 'daemon off; master_process off; pid pid; events {}';

@@ -26,7 +26,7 @@ async function startNginx(consolePort: number, authority: CertificateAuthority) 
   const directory = temporaryDirectory();
   const ports = { documented: await freePort(), defaults: await freePort(), login: await freePort() };
   const { cert, key } = authority.issue({ subject: '/CN=localhost' });
-  const servers = `${readExample('reverse-proxy')}
+  const servers = `${readExample('console')}
     server { listen 127.0.0.1:${ports.defaults}; location / { proxy_pass http://10.0.0.4:7338; } }
     server { listen 127.0.0.1:${ports.login}; ${readExample('single-sign-on')} }`
     .replace('listen 443', `listen 127.0.0.1:${ports.documented}`)

@@ -58,7 +58,7 @@ export function createSchema(surroundings: Surroundings) {
       'Takes and prunes [backups](../operations/backup.md). Off unless the section is present.',
     ),
     outbox: outbox(f).describe(
-      'Runs the relay of an [outbox](../guides/outbox.md). Off unless the section is present.',
+      'Runs the relay of an [outbox](../guides/integrations/outbox.md). Off unless the section is present.',
     ),
     agent: agent(f).describe('Runs the workers of fleets. Off unless the section is present.'),
     handlers: handlers(f).describe('Runs one worker. Off unless the section is present.'),

@@ -1,5 +1,5 @@
 /*
- * Converts between application values and their stored form, which is ordinary JSON. docs/reference/values.md defines the
+ * Converts between application values and their stored form, which is ordinary JSON. docs/reference/rules/values.md defines the
  * form, and test/vectors/values.json holds the examples that other languages share. Browsers load this module too.
  */
 import { CodedError } from './errors.ts';

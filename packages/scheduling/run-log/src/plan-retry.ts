@@ -1,4 +1,4 @@
-/** Plans a manual retry by rules 7, 8 and 10 of docs/reference/failures.md. */
+/** Plans a manual retry by rules 7, 8 and 10 of docs/reference/rules/failures.md. */
 import type { Cut, TaskId } from '@reeve/tasks';
 import { type Call, type Family, hasBegunUndo, isFailure, isInPlace, isUndone } from './call.ts';
 import { findFirstOutcome, findLastFollowed, listFollowed, listFollowers } from './follows.ts';

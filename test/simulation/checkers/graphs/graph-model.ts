@@ -1,4 +1,4 @@
-/* A reference model of docs/reference/workflows.md and failures.md: the states that the steps of a workflow may have, given what has run. */
+/* A reference model of docs/reference/rules/workflows.md and failures.md: the states that the steps of a workflow may have, given what has run. */
 
 import type { Call } from '../../history.ts';
 import {

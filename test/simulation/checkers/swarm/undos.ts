@@ -1,4 +1,4 @@
-/* Rules 3 and 4 of docs/reference/failures.md: when the undo of a step runs, with what, and in which order. */
+/* Rules 3 and 4 of docs/reference/rules/failures.md: when the undo of a step runs, with what, and in which order. */
 import { parseChildEntryName, toChildEntryName, toUndoName } from '@reeve/tasks/journal';
 import type { Execution, Pass } from '../../swarm/observations.ts';
 import { type Evidence, type Finding, findForcedMs, listUndos, type Subject } from './subject.ts';

@@ -1,1 +1,1 @@
-"""Encrypts the values and texts of tasks. docs/reference/values.md describes the formats."""
+"""Encrypts the values and texts of tasks. docs/reference/rules/values.md describes the formats."""

@@ -1,4 +1,4 @@
-"""Reads the stored form without an annotation. docs/reference/values.md describes its tags."""
+"""Reads the stored form without an annotation. docs/reference/rules/values.md describes its tags."""
 
 from __future__ import annotations
 

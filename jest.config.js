@@ -52,15 +52,24 @@ const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.t
 
 /** Slow tests of other projects' clients and servers, and of the Python and Go workers. */
 const THIRD_PARTY = [
-  ...['kazoo', 'java', 'c-client', 'zookeeper-shell', 'mixed-locks', 'mixed-recipes', 'patroni', 'clickhouse'],
   ...[
-    'migration',
-    'roles',
+    'kazoo/kazoo',
+    'java/java',
+    'c/c-client',
+    'java/zookeeper-shell',
+    'mixed/mixed-locks',
+    'mixed/mixed-recipes',
+    'applications/patroni',
+    'applications/clickhouse',
+  ],
+  ...[
+    'migration/migration',
+    'tasks/roles',
     'client/same-answers',
     'web/oauth2-proxy',
     'kubernetes/helm',
-    'languages',
-    'languages-values',
+    'languages/languages',
+    'languages/languages-values',
     'storage/s3',
   ],
   ...[
@@ -156,7 +165,7 @@ const DETAILS = Object.entries({
     ...[
       'recipes/configuration',
       'client/conformance-reeve',
-      'languages-roles',
+      'languages/languages-roles',
       'recipes/locks',
       'recipes/membership',
       'recipes/mirrors',
@@ -165,18 +174,18 @@ const DETAILS = Object.entries({
     ...[
       'client/client-watches',
       'client/four-letter-words',
-      'languages-page',
-      'migration-guide',
+      'languages/languages-page',
+      'migration/migration-guide',
       'recipes/partitioner',
       'client/sasl',
       'client/tls',
     ],
     ...[
-      'durable',
+      'tasks/durable',
       'storage/history-postgres',
       'storage/large-values',
       'web/nginx',
-      'python-guides',
+      'languages/python-guides',
       'storage/released-postgres',
     ],
     'storage/unreplicated-blobs',

@@ -1,4 +1,4 @@
-"""The worker in a real cluster. test/interop/languages*.test.ts add lost responses, proxies and a silent blob store."""
+"""The worker in a real cluster. test/interop/languages adds lost responses, proxies and a silent blob store."""
 
 from __future__ import annotations
 

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { startApacheZooKeeper, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { CASE_DEADLINE_MS, type ForeignCases } from '../foreign-cases.ts';
-import { casesOf, compileCases, requireJava, startCaseGroup } from '../java.ts';
-import { requireKazoo, startKazoo } from '../kazoo.ts';
+import { casesOf, compileCases, requireJava, startCaseGroup } from '../java/java.ts';
+import { requireKazoo, startKazoo } from '../kazoo/kazoo.ts';
 
 requireJava();
 requireKazoo();

@@ -11,7 +11,7 @@ import {
   startReeveCoordinator,
 } from '@reeve/testkit';
 import { CASE_DEADLINE_MS } from '../foreign-cases.ts';
-import { classPath, javaFlags, requireJava } from '../java.ts';
+import { classPath, javaFlags, requireJava } from '../java/java.ts';
 
 const PASSWORD = 'secret';
 const SUBJECT = '/C=DE/O=Acme, Inc./CN=alice';

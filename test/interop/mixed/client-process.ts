@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { compileProgram } from '../../json-lines/compile-program.ts';
 import { JsonLineProcess, type JsonRequest } from '../../json-lines/json-line-process.ts';
-import { classPath, javaFlags } from '../java.ts';
+import { classPath, javaFlags } from '../java/java.ts';
 
 const MS_PER_S = 1000;
 

@@ -2,8 +2,8 @@ import { dirname } from 'node:path/posix';
 import { beforeAll } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
 import { atTestEnd, type EngineKind } from '@reeve/testkit';
-import { compileCases, requireJava } from '../java.ts';
-import { requireKazoo } from '../kazoo.ts';
+import { compileCases, requireJava } from '../java/java.ts';
+import { requireKazoo } from '../kazoo/kazoo.ts';
 import { ClientProcess, type Library } from './client-process.ts';
 
 /** Short, because tests wait for the sessions of killed processes to expire. */

@@ -10,7 +10,7 @@ import type { Reeve } from '@reeve/sdk';
 import { accepts, atTestEnd, CertificateAuthority, freePort, startProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../../e2e/console-stage.ts';
 import { describeWith } from '../foreign-cases.ts';
-import { type Language, languages } from '../languages.ts';
+import { type Language, languages } from '../languages/languages.ts';
 
 const NGINX = '/usr/sbin/nginx';
 const PUBLIC_URL = 'https://reeve.example.com';

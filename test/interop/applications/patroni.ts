@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { atTestEnd, freePort, startProcess, type TestProcess } from '@reeve/testkit';
-import { describeWith } from './foreign-cases.ts';
-import { asServerUser, binaries, POSTGRES, serverDirectory } from './postgres.ts';
+import { describeWith } from '../foreign-cases.ts';
+import { asServerUser, binaries, POSTGRES, serverDirectory } from '../postgres.ts';
 
 const PATRONI = '/usr/bin/patroni';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect, type Reeve } from '@reeve/sdk';
 import { atTestEnd, engineKinds, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
-import { reeve as command } from '../e2e/fleet.ts';
+import { reeve as command } from '../../e2e/fleet.ts';
 import { languages } from './languages.ts';
 
 // Long enough for a first build of the Go worker.

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { enginesForForeignClients, eventually, temporaryDirectory } from '@reeve/testkit';
-import type { RecipeHandle } from './mixed/client-process.ts';
-import { type Failover, failovers, LOCK_QUEUES, type LockQueue, type LockUser } from './mixed/lock-queues.ts';
-import { type ClientSet, START_MS_MAX, setUpMixedClients } from './mixed/mixed-clients.ts';
-import { initSection, readSection } from './mixed/reeve/critical-section.ts';
+import type { RecipeHandle } from './client-process.ts';
+import { type Failover, failovers, LOCK_QUEUES, type LockQueue, type LockUser } from './lock-queues.ts';
+import { type ClientSet, START_MS_MAX, setUpMixedClients } from './mixed-clients.ts';
+import { initSection, readSection } from './reeve/critical-section.ts';
 
 const ROUNDS = 15;
 const TURN_MS_MAX = 30_000;

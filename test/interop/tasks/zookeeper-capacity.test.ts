@@ -25,8 +25,8 @@ import {
   startProcess,
   TestProcess,
 } from '@reeve/testkit';
-import { reeve as command } from '../e2e/fleet.ts';
-import { LASTING_MS } from './client/session-times.ts';
+import { reeve as command } from '../../e2e/fleet.ts';
+import { LASTING_MS } from '../client/session-times.ts';
 
 const PAYLOAD = 'x'.repeat(200_000);
 

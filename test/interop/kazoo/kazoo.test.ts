@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { IS_THOROUGH, startReeveCoordinator, startReeveEnsemble } from '@reeve/testkit';
-import { CASE_DEADLINE_MS, type ForeignCases } from './foreign-cases.ts';
+import { CASE_DEADLINE_MS, type ForeignCases } from '../foreign-cases.ts';
+import type { Served } from '../server-under-test.ts';
 import { requireKazoo, startKazoo } from './kazoo.ts';
-import type { Served } from './server-under-test.ts';
 
 requireKazoo();
 
@@ -12,7 +12,7 @@ const PROCESSES = 5;
 const settings = { tickMs: 2_000, config: ['reconfigEnabled=true'] };
 
 /** All single-server tests except those for SASL. */
-const cases = readFileSync(new URL('./kazoo/cases.txt', import.meta.url), 'utf8')
+const cases = readFileSync(new URL('./cases.txt', import.meta.url), 'utf8')
   .trim()
   .split('\n');
 

@@ -2,8 +2,8 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { startReeve } from '@reeve/library/testing';
 import { newTaskId, type Reeve, type TaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
-import { startConsole, type TestConsole } from '../e2e/console-stage.ts';
-import { reeve as command } from '../e2e/fleet.ts';
+import { startConsole, type TestConsole } from '../../e2e/console-stage.ts';
+import { reeve as command } from '../../e2e/fleet.ts';
 import { type Language, languages, startLimitingProxy, toPythonSdk } from './languages.ts';
 
 // Long enough for a first build of the Go worker.

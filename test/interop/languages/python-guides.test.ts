@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
-import { inWordsOf } from '../e2e/documentation/output.ts';
-import { type Example, examplesIn } from '../e2e/documentation/page.ts';
-import { runExample } from '../e2e/documentation/run-example.ts';
-import { reeve } from '../e2e/fleet.ts';
-import { programKey } from '../e2e/program-key.ts';
+import { inWordsOf } from '../../e2e/documentation/output.ts';
+import { type Example, examplesIn } from '../../e2e/documentation/page.ts';
+import { runExample } from '../../e2e/documentation/run-example.ts';
+import { reeve } from '../../e2e/fleet.ts';
+import { programKey } from '../../e2e/program-key.ts';
 
-const repository = fileURLToPath(new URL('../..', import.meta.url));
+const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const guides = join(repository, 'docs/guides/integrations');
 const tools = join(homedir(), '.cache/reeve-python-tools/bin');
 const examples = readdirSync(guides)

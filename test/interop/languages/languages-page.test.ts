@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { startProcess, temporaryDirectory } from '@reeve/testkit';
-import { inWordsOf } from '../e2e/documentation/output.ts';
-import { examplesIn } from '../e2e/documentation/page.ts';
-import { runExample } from '../e2e/documentation/run-example.ts';
-import { reeve } from '../e2e/fleet.ts';
-import { programKey } from '../e2e/program-key.ts';
+import { inWordsOf } from '../../e2e/documentation/output.ts';
+import { examplesIn } from '../../e2e/documentation/page.ts';
+import { runExample } from '../../e2e/documentation/run-example.ts';
+import { reeve } from '../../e2e/fleet.ts';
+import { programKey } from '../../e2e/program-key.ts';
 
 const NAME = 'guides/integrations/other-languages.md';
-const page = readFileSync(new URL(`../../docs/${NAME}`, import.meta.url), 'utf8');
+const page = readFileSync(new URL(`../../../docs/${NAME}`, import.meta.url), 'utf8');
 // The first says where the console is: here that is another place.
 const [, ...examples] = examplesIn(NAME, page);
 

@@ -9,9 +9,9 @@ import {
   TestProcess,
   temporaryDirectory,
 } from '@reeve/testkit';
-import { reeve } from '../e2e/fleet.ts';
+import { reeve } from '../../e2e/fleet.ts';
 
-const guide = new URL('../../docs/migration/zookeeper.md', import.meta.url);
+const guide = new URL('../../../docs/migration/zookeeper.md', import.meta.url);
 
 /** Returns the guide's commands in order, as argv arrays. */
 function commands(): readonly (readonly string[])[] {

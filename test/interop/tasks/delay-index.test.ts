@@ -4,7 +4,7 @@ import { runMaster } from '@reeve/master';
 import { TaskChangesStore, TaskStore } from '@reeve/task-store';
 import { Layout, newTaskId, SPEC_DEFAULTS } from '@reeve/tasks';
 import { atTestEnd, engineKinds, eventually, startFaultProxy } from '@reeve/testkit';
-import { LASTING_MS } from './client/session-times.ts';
+import { LASTING_MS } from '../client/session-times.ts';
 
 test.each(engineKinds)(
   'on $name, a master notices the delayed tasks that changed during a disconnection',

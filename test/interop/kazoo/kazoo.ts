@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
-import { ForeignCases, requireFiles } from './foreign-cases.ts';
-import { type Served, ServerUnderTest } from './server-under-test.ts';
+import { ForeignCases, requireFiles } from '../foreign-cases.ts';
+import { type Served, ServerUnderTest } from '../server-under-test.ts';
 
-const plugin = fileURLToPath(new URL('./kazoo/', import.meta.url));
+const plugin = fileURLToPath(new URL('.', import.meta.url));
 const PACKAGES = '/usr/lib/python3/dist-packages';
 const SUITE = `${PACKAGES}/kazoo/tests`;
 

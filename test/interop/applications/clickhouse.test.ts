@@ -10,7 +10,7 @@ import {
   startReeveEnsemble,
   temporaryDirectory,
 } from '@reeve/testkit';
-import { describeWith } from './foreign-cases.ts';
+import { describeWith } from '../foreign-cases.ts';
 
 const SERVER = '/usr/sbin/clickhouse-server';
 const DEADLINE_MS = 60_000;

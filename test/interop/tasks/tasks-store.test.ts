@@ -25,7 +25,7 @@ import {
   type UniqueKey,
 } from '@reeve/tasks';
 import { atTestEnd, type Engine, engineKinds, eventually } from '@reeve/testkit';
-import { LASTING_MS } from './client/session-times.ts';
+import { LASTING_MS } from '../client/session-times.ts';
 
 const succeeded: TaskStatus = { outcome: 'succeeded', result: 7, attempts: 1, finishedAt: 5 };
 const ONCE = { attempt: 1, workersLost: 0, repeat: 'once' } as const;

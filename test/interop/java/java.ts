@@ -1,14 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { startProcess, TestkitError, temporaryDirectory } from '@reeve/testkit';
-import { ForeignCases, requireFiles } from './foreign-cases.ts';
-import { type Served, ServerUnderTest } from './server-under-test.ts';
+import { ForeignCases, requireFiles } from '../foreign-cases.ts';
+import { type Served, ServerUnderTest } from '../server-under-test.ts';
 
 const JARS = '/usr/share/java';
 const names = ['zookeeper', 'zookeeper-jute', 'curator-client', 'curator-framework', 'curator-recipes'];
 const jars = [...names, 'curator-x-discovery', 'jackson-databind', 'jackson-core', 'guava', 'slf4j-api', 'slf4j-nop'];
-const here = fileURLToPath(new URL('./java/', import.meta.url));
-const sources = readdirSync(here).map((name) => `${here}${name}`);
+const here = fileURLToPath(new URL('.', import.meta.url));
+const sources = readdirSync(here)
+  .filter((name) => name.endsWith('.java'))
+  .map((name) => `${here}${name}`);
 
 /** The class path of ZooKeeper and Curator. */
 export const classPath = jars.map((name) => `${JARS}/${name}.jar`).join(':');

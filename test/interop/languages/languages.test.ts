@@ -8,8 +8,8 @@ import { connect, type Reeve, type TaskHandle, type TaskStatus } from '@reeve/sd
 import { existAll } from '@reeve/task-store';
 import { Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
-import { reeve as command } from '../e2e/fleet.ts';
-import { programKey } from '../e2e/program-key.ts';
+import { reeve as command } from '../../e2e/fleet.ts';
+import { programKey } from '../../e2e/program-key.ts';
 import { forgetAnswers, type Language, languages, startBrokenProxy } from './languages.ts';
 
 // Long enough for a first build of the Go worker.

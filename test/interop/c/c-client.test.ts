@@ -11,8 +11,8 @@ import {
   startReeveEnsemble,
   temporaryDirectory,
 } from '@reeve/testkit';
-import { CASE_DEADLINE_MS, ForeignCases, requireFiles } from './foreign-cases.ts';
-import { type Served, ServerUnderTest } from './server-under-test.ts';
+import { CASE_DEADLINE_MS, ForeignCases, requireFiles } from '../foreign-cases.ts';
+import { type Served, ServerUnderTest } from '../server-under-test.ts';
 
 const SHELL_IN_C = '/usr/lib/zookeeper/bin/cli_mt';
 
@@ -23,7 +23,7 @@ requireFiles(
   SHELL_IN_C,
 );
 
-const source = fileURLToPath(new URL('./c/cases.c', import.meta.url));
+const source = fileURLToPath(new URL('./cases.c', import.meta.url));
 const table = readFileSync(source, 'utf8').split('} cases[] = {')[1] ?? '';
 const named = [...table.matchAll(/\{"([^"]+)", \w+, (\w+)\}/g)].map(([, name = '', place]) => ({ name, place }));
 const all = named.map(({ name }) => name);

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
-const clients = fileURLToPath(new URL('../../clients', import.meta.url));
+const clients = fileURLToPath(new URL('../../../clients', import.meta.url));
 
 /** A language that has a worker client. */
 export interface Language {
@@ -26,7 +26,7 @@ export function toPythonSdk(name: string, env: Readonly<Record<string, string>> 
     name,
     deepValueError: /^(result_invalid|state_invalid|stream_invalid|handler_failed): .*nested/,
     prepare: async () => ({
-      argv: ['python3', join(here, 'languages/sdk_handlers.py')],
+      argv: ['python3', join(here, 'sdk_handlers.py')],
       env: { PYTHONPATH: join(clients, 'python/src'), PYTHONDONTWRITEBYTECODE: '1', ...env },
     }),
   };
@@ -35,14 +35,14 @@ export function toPythonSdk(name: string, env: Readonly<Record<string, string>> 
 /** Every language implements the same handlers. */
 export const languages: readonly Language[] = [
   toPythonSdk('reeve_tasks'),
-  { name: 'Go', prepare: async () => ({ argv: [await buildGo(join(here, 'languages/main.go'))] }) },
+  { name: 'Go', prepare: async () => ({ argv: [await buildGo(join(here, 'main.go'))] }) },
 ];
 
 /** Runs `go vet` and builds a program with the Go client vendored beside it, as users do. */
 async function buildGo(main: string): Promise<string> {
   const module = temporaryDirectory();
   mkdirSync(join(module, 'reeve'));
-  cpSync(join(here, '../../dist/clients/worker.go'), join(module, 'reeve/worker.go'));
+  cpSync(join(here, '../../../dist/clients/worker.go'), join(module, 'reeve/worker.go'));
   cpSync(main, join(module, 'main.go'));
   writeFileSync(join(module, 'go.mod'), 'module example.org/abroad\n\ngo 1.19\n');
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '-mod=mod', GOTOOLCHAIN: 'local', GOPROXY: 'off' };

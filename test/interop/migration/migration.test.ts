@@ -9,8 +9,8 @@ import {
   startReeveCoordinator,
   TestProcess,
 } from '@reeve/testkit';
-import { reeve } from '../e2e/fleet.ts';
-import { parseLines } from '../e2e/json-output.ts';
+import { reeve } from '../../e2e/fleet.ts';
+import { parseLines } from '../../e2e/json-output.ts';
 
 const DAY = 86_400_000;
 const MANY_ZNODES = IS_THOROUGH ? 50_000 : 20_000;

@@ -5,12 +5,12 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { checkRelease } from '@reeve/library/testing';
 import { connect, type Reeve, type ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, startApacheZooKeeper, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
-import { Member } from '../e2e/fleet.ts';
-import { authOf, startStage } from '../e2e/roles/stage.ts';
+import { Member } from '../../e2e/fleet.ts';
+import { authOf, startStage } from '../../e2e/roles/stage.ts';
 
 jest.setTimeout(600_000);
 
-const HANDLERS = fileURLToPath(new URL('../e2e/fixtures/limited-handlers.mjs', import.meta.url));
+const HANDLERS = fileURLToPath(new URL('../../e2e/fixtures/limited-handlers.mjs', import.meta.url));
 const SOON = { deadlineMs: 90_000 };
 
 async function start(role: 'master' | 'worker', words: readonly string[]): Promise<Member> {

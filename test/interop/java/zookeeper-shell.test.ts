@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { eventually, startReeveCoordinator, startReeveEnsemble } from '@reeve/testkit';
-import { CASE_DEADLINE_MS } from './foreign-cases.ts';
+import { CASE_DEADLINE_MS } from '../foreign-cases.ts';
 import { requireJava } from './java.ts';
 import { ZooKeeperMain } from './zookeeper-main.ts';
 

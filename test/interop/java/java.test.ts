@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { enginesForForeignClients, IS_THOROUGH, startApacheEnsemble, startReeveEnsemble } from '@reeve/testkit';
-import { CASE_DEADLINE_MS, type ForeignCases } from './foreign-cases.ts';
+import { CASE_DEADLINE_MS, type ForeignCases } from '../foreign-cases.ts';
+import type { Served } from '../server-under-test.ts';
 import { type CaseGroup, casesOf, compileCases, requireJava, startCaseGroup } from './java.ts';
-import type { Served } from './server-under-test.ts';
 
 requireJava();
 

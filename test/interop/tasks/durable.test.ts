@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { connect, type Reeve, type ShareableTaskHandle } from '@reeve/sdk';
 import { atTestEnd, eventually, startApacheZooKeeper, temporaryDirectory } from '@reeve/testkit';
-import { Member } from '../e2e/fleet.ts';
+import { Member } from '../../e2e/fleet.ts';
 
-const HANDLERS = fileURLToPath(new URL('../e2e/fixtures/durable-handlers.mjs', import.meta.url));
+const HANDLERS = fileURLToPath(new URL('../../e2e/fixtures/durable-handlers.mjs', import.meta.url));
 const SOON = { deadlineMs: 40_000 };
 
 describe('durable handlers in real processes on Apache ZooKeeper', () => {

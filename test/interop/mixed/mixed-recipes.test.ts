@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { childrenIn, enginesForForeignClients, eventually, temporaryDirectory } from '@reeve/testkit';
-import type { Library, RecipeHandle } from './mixed/client-process.ts';
-import { setUpMixedClients } from './mixed/mixed-clients.ts';
-import { initSection, readSection } from './mixed/reeve/critical-section.ts';
+import type { Library, RecipeHandle } from './client-process.ts';
+import { setUpMixedClients } from './mixed-clients.ts';
+import { initSection, readSection } from './reeve/critical-section.ts';
 
 const INCREMENTS = 40;
 const TURN_MS_MAX = 30_000;

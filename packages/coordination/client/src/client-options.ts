@@ -129,17 +129,21 @@ const OPTION_NAMES: OptionNames<ClientOptions> = {
 
 const requireKnownOptions = buildOptionsCheck(invalidArgument);
 
+const LIMITS = {
+  sessionTimeoutMs: 10_000,
+  requestTimeoutMs: 15_000,
+  inFlightMax: 2_048,
+  waitingMax: 65_536,
+  requestBytesMax: FRAME_BYTES_MAX,
+  replyBytesMax: 16 * 1024 * 1024,
+};
+
 /** Applies defaults and validates the options. @throws ClientError `invalid_argument` */
 export function completeOptions(given: ClientOptions): ClientSettings {
   requireKnownOptions(given, 'the client', OPTION_NAMES);
   const { servers, tls, auth = [], ...options } = given;
   const settings = {
-    sessionTimeoutMs: 10_000,
-    requestTimeoutMs: 15_000,
-    inFlightMax: 2_048,
-    waitingMax: 65_536,
-    requestBytesMax: FRAME_BYTES_MAX,
-    replyBytesMax: 16 * 1024 * 1024,
+    ...LIMITS,
     aclOf: () => undefined,
     logger: silent,
     clock: monotonicClock,
@@ -150,7 +154,7 @@ export function completeOptions(given: ClientOptions): ClientSettings {
     sasl: saslCredentials(auth),
     tls: tls === undefined ? undefined : tlsSettings(tls),
   };
-  for (const name of LIMITS) requirePositive(name, settings[name]);
+  for (const name of Object.keys(LIMITS)) requirePositive(name, settings[name as keyof typeof LIMITS]);
   if (settings.connectTimeoutMs !== undefined) requirePositive('connectTimeoutMs', settings.connectTimeoutMs);
   return settings;
 }
@@ -186,15 +190,6 @@ function tlsSettings(tls: ClientTls): TlsSettings {
 function invalidArgument(detail: string) {
   return clientError({ code: 'invalid_argument', outcome: 'failed' }, detail);
 }
-
-const LIMITS = [
-  'sessionTimeoutMs',
-  'requestTimeoutMs',
-  'inFlightMax',
-  'waitingMax',
-  'requestBytesMax',
-  'replyBytesMax',
-] as const;
 
 function requirePositive(name: string, value: number): void {
   if (Number.isSafeInteger(value) && value > 0) return;

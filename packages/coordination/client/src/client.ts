@@ -349,16 +349,12 @@ export class Client implements Coordination {
   /** Resolves once the session is established. Rejects if that takes longer than the session timeout. */
   async connected(): Promise<void> {
     const timeoutMs = this.#settings.sessionTimeoutMs;
-    const state = await new Promise<SessionState>((resolve) => {
-      const settle = () => {
-        cancelTimeout();
-        stop();
-        resolve(this.state);
-      };
-      const cancelTimeout = waitPatiently(timeoutMs, settle);
-      const stop = this.onSession(settle);
-      if (this.state !== 'connecting') settle();
-    });
+    const { promise: changed, resolve } = Promise.withResolvers<SessionState>();
+    const settle = () => resolve(this.state);
+    const subscriptions = [waitPatiently(timeoutMs, settle), this.onSession(settle)];
+    if (this.state !== 'connecting') settle();
+    const state = await changed;
+    for (const cancel of subscriptions) cancel();
     if (state === 'connected') return;
     const code = state === 'auth_failed' ? state : 'unreachable';
     const servers = this.#settings.hosts.map(({ host, port }) => `${host}:${port}`).join(', ');

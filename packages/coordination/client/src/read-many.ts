@@ -1,6 +1,6 @@
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, MultiReadOptions, ReadPart, ReadResult, RequestOptions } from './coordination.ts';
 import { ReadWindow, WINDOW_BYTES } from './read-window.ts';
-import { isSkipped, probeReplyLimit, readDataSizes } from './znode-sizes.ts';
 
 /** The intended size of one reply. */
 const REPLY_BYTES = 128 * 1024;
@@ -86,8 +86,7 @@ class BulkRead {
     this.#client = client;
     this.#parts = parts;
     this.#options = options;
-    this.#window = windows.get(client) ?? new ReadWindow();
-    windows.set(client, this.#window);
+    this.#window = windows.getOrInsertComputed(client, () => new ReadWindow());
     const { op, path } = parts[0] as ReadPart;
     this.#kind = `${op} ${options.kind ?? path.slice(0, path.lastIndexOf('/'))}`;
   }
@@ -215,4 +214,35 @@ class BulkRead {
     const path = this.#parts[at]?.path;
     return path !== undefined && this.#parts[at - 1]?.path.endsWith(path.slice(path.lastIndexOf('/'))) === true;
   }
+}
+
+/** Two reads of a znode that does not exist, so that the reply is small on any server. */
+const PROBE: readonly ReadPart[] = [
+  { op: 'getData', path: '/reeve-reply-limit-probe' },
+  { op: 'getData', path: '/reeve-reply-limit-probe' },
+];
+
+/** Whether the server has skipped an operation because the reply had reached its size. */
+function isSkipped(result: ReadResult | undefined): boolean {
+  return result?.ok === false && result.code === 'runtime_inconsistency';
+}
+
+/** Tests whether the server applies `truncateAfterBytes`. Apache ZooKeeper ignores it. */
+async function probeReplyLimit(client: Reader, options: RequestOptions): Promise<boolean> {
+  const [, second] = await client.multiRead(PROBE, { ...options, truncateAfterBytes: 1 });
+  return isSkipped(second);
+}
+
+/** Returns the bytes of data that each operation would read. A listing, or a znode that cannot be read, has none. */
+function readDataSizes(
+  client: Reader,
+  parts: readonly ReadPart[],
+  options: RequestOptions,
+): Promise<readonly number[]> {
+  return Promise.all(
+    parts.map(async ({ op, path }) => {
+      const stat = op === 'getData' ? await client.exists(path, options).catch(ignoreCodes('no_auth')) : undefined;
+      return stat?.dataLength ?? 0;
+    }),
+  );
 }

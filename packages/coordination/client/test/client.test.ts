@@ -331,6 +331,7 @@ test('a watch iterator that falls too far behind throws watch_overflow', async (
   });
   const events = watch[Symbol.asyncIterator]();
   await eventually(() => told > 16_384, { what: 'all events are delivered' });
+  for (let i = 0; i < 16_384; i += 1) if ((await events.next()).done) throw new Error(`event ${i} is missing`);
   await expect(events.next()).rejects.toMatchObject({ code: 'watch_overflow' });
   expect(await events.next()).toMatchObject({ done: true });
 });

@@ -47,7 +47,10 @@ const expected: Record<SessionState, Record<SessionEvent, SessionState>> = {
 };
 
 test('nextState matches the expected transition table', () => {
-  expect(nextState).toEqual(expected);
+  for (const [state, row] of Object.entries(expected)) {
+    const actual = Object.keys(row).map((event) => [event, nextState(state as SessionState, event as SessionEvent)]);
+    expect([state, Object.fromEntries(actual)]).toEqual([state, row]);
+  }
 });
 
 test('isFinal() is true for exactly the states without outgoing transitions', () => {

@@ -103,6 +103,13 @@ test.each(recipes)('%s stops if the connection is lost during cleanup', async (_
   expect(recipe.state).toBe('stopped');
 });
 
+test('the events of an election end when its start fails', async () => {
+  const election = new LeaderElection(new Service().client, { path: '/e', data });
+  const events = Array.fromAsync(election.events);
+  await expect(election.start({ signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'aborted' });
+  expect(await events).toEqual([]);
+});
+
 test('a candidate that stop() could not delete is deleted after reconnecting', async () => {
   const service = new Service();
   const election = await anElection(service);

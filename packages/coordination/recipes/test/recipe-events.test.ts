@@ -26,3 +26,13 @@ test('an overflowing iterator yields its buffered events, then throws events_ove
   expect([(await read.next()).value, (await read.next()).value]).toEqual([1, 2]);
   await expect(read.next()).rejects.toMatchObject({ code: 'events_overflow' });
 });
+
+test('an iterator yields no event from after an overflow', async () => {
+  const hub = new EventHub<number>('/e', { waitingMax: 2 });
+  const read = hub[Symbol.asyncIterator]();
+  for (const event of [1, 2, 3]) hub.emit(event);
+  await read.next();
+  hub.emit(4);
+  expect((await read.next()).value).toBe(2);
+  await expect(read.next()).rejects.toMatchObject({ code: 'events_overflow' });
+});

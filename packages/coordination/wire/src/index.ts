@@ -14,7 +14,7 @@ export {
 export * from './error-codes.ts';
 export * from './frame.ts';
 export * from './jute.ts';
-export { type ReplyHeader, replyHeader, requestHeader, SPECIAL_XIDS } from './messages.ts';
+export { replyHeader, requestHeader, SPECIAL_XIDS } from './messages.ts';
 export type { MultiPart, MultiReadPart, MultiResult } from './multi.ts';
 export * from './ops.ts';
 export * from './owner-login.ts';

@@ -1,16 +1,4 @@
-import {
-  bool,
-  buffer,
-  type Codec,
-  int,
-  long,
-  record,
-  recurring,
-  ustring,
-  type ValueOf,
-  vector,
-  withLast,
-} from './jute.ts';
+import { bool, buffer, type Codec, int, long, record, recurring, ustring, vector, withLast } from './jute.ts';
 import { aclList, clientInfo, dataAndStat, stat } from './records.ts';
 import { recurringAcl } from './recurring-acl.ts';
 import { data } from './span-codec.ts';
@@ -70,10 +58,7 @@ export const setWatchesRequest = record({
   childWatches: paths,
 });
 const persistentWatches = record({
-  relativeZxid: long,
-  dataWatches: paths,
-  existWatches: paths,
-  childWatches: paths,
+  ...setWatchesRequest.fields,
   persistentWatches: paths,
   persistentRecursiveWatches: paths,
 });
@@ -102,7 +87,6 @@ export const whoAmIReply = record({ clientInfo: vector(clientInfo) });
 export const requestHeader = record({ xid: int, type: int });
 /** The header of every response and watch event. `err` is a code from `ERRORS`. */
 export const replyHeader = record({ xid: int, zxid: long, err: int });
-export type ReplyHeader = ValueOf<typeof replyHeader>;
 
 /** Reserved xids that identify a message type instead of a request. */
 export const SPECIAL_XIDS = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const;

@@ -1,4 +1,4 @@
-import { type Codec, type Empty, empty, type ValueOf } from './jute.ts';
+import { type Codec, empty, type ValueOf } from './jute.ts';
 import * as m from './messages.ts';
 import { multiReadRequest, multiReply, multiRequest } from './multi.ts';
 
@@ -67,6 +67,3 @@ const byCode = new Map<number, OpName>(Object.entries(ops).map(([name, row]) => 
 export function opName(code: number): OpName | undefined {
   return byCode.get(code);
 }
-
-/** An empty request or response body. */
-export type { Empty };

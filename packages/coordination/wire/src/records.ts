@@ -76,17 +76,8 @@ function encodedOpenAcl(): Buffer {
   return writer.take();
 }
 
-export type CreateMode =
-  | 'persistent'
-  | 'ephemeral'
-  | 'persistent_sequential'
-  | 'ephemeral_sequential'
-  | 'container'
-  | 'persistent_with_ttl'
-  | 'persistent_sequential_with_ttl';
-
 /** The wire value of each mode in a create's `flags` (`CreateMode`). */
-export const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
+export const CREATE_FLAGS = {
   persistent: 0,
   ephemeral: 1,
   persistent_sequential: 2,
@@ -95,6 +86,9 @@ export const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
   persistent_with_ttl: 5,
   persistent_sequential_with_ttl: 6,
 };
+
+/** How long a znode lives, and whether its name gets a sequence number. */
+export type CreateMode = keyof typeof CREATE_FLAGS;
 
 const modes = Object.keys(CREATE_FLAGS) as CreateMode[];
 

@@ -1,18 +1,7 @@
 import { type Codec, int, record, ustring } from './jute.ts';
 
-/** The type of a watch event (`Watcher.Event.EventType`). `none` is a connection state change. */
-export type WatchEventType =
-  | 'none'
-  | 'created'
-  | 'deleted'
-  | 'data_changed'
-  | 'children_changed'
-  | 'data_watch_removed'
-  | 'child_watch_removed'
-  | 'persistent_watch_removed';
-
 /** The wire value of each event type. */
-export const EVENT_TYPES: Readonly<Record<WatchEventType, number>> = {
+export const EVENT_TYPES = {
   none: -1,
   created: 1,
   deleted: 2,
@@ -21,9 +10,14 @@ export const EVENT_TYPES: Readonly<Record<WatchEventType, number>> = {
   data_watch_removed: 5,
   child_watch_removed: 6,
   persistent_watch_removed: 7,
-};
+} as const;
 
-const names = new Map(Object.entries(EVENT_TYPES).map(([name, code]) => [code, name as WatchEventType] as const));
+/** The type of a watch event (`Watcher.Event.EventType`). `none` is a connection state change. */
+export type WatchEventType = keyof typeof EVENT_TYPES;
+
+const names = new Map<number, WatchEventType>(
+  Object.entries(EVENT_TYPES).map(([name, code]) => [code, name as WatchEventType] as const),
+);
 
 /** `KeeperState.SyncConnected`. */
 export const SYNC_CONNECTED = 3;

@@ -1,5 +1,3 @@
-import { unreachable } from '@reeve/base';
-
 /**
  * The client-side states of a session:
  *
@@ -33,55 +31,24 @@ export type SessionEvent =
   /** The application closed the session. */
   | 'closed';
 
-/** The transition table: `nextState[state][event]`. */
-export const nextState: Readonly<Record<SessionState, Readonly<Record<SessionEvent, SessionState>>>> = {
-  connecting: {
-    connected: 'connected',
-    disconnected: 'connecting',
-    expired: 'expired',
-    auth_rejected: 'auth_failed',
-    closed: 'closed',
-  },
-  connected: {
-    connected: 'connected',
-    disconnected: 'suspended',
-    expired: 'expired',
-    auth_rejected: 'auth_failed',
-    closed: 'closed',
-  },
-  suspended: {
-    connected: 'connected',
-    disconnected: 'suspended',
-    expired: 'expired',
-    auth_rejected: 'auth_failed',
-    closed: 'closed',
-  },
-  expired: final('expired'),
-  closed: final('closed'),
-  auth_failed: final('auth_failed'),
-};
+const NEXT_STATES = {
+  connected: 'connected',
+  expired: 'expired',
+  auth_rejected: 'auth_failed',
+  closed: 'closed',
+} as const;
+
+/** Returns the state after an event. */
+export function nextState(state: SessionState, event: SessionEvent): SessionState {
+  if (isFinal(state)) return state;
+  if (event !== 'disconnected') return NEXT_STATES[event];
+  return state === 'connecting' ? state : 'suspended';
+}
 
 /** Whether the state is terminal. */
 export function isFinal(state: SessionState): state is 'expired' | 'closed' | 'auth_failed' {
   return state === 'expired' || state === 'closed' || state === 'auth_failed';
 }
 
-/** Returns the error code that requests fail with in a terminal state. */
-export function toErrorCode(
-  state: 'expired' | 'closed' | 'auth_failed',
-): 'session_expired' | 'client_closed' | 'auth_failed' {
-  switch (state) {
-    case 'expired':
-      return 'session_expired';
-    case 'closed':
-      return 'client_closed';
-    case 'auth_failed':
-      return 'auth_failed';
-    default:
-      return unreachable(state);
-  }
-}
-
-function final(state: SessionState): Readonly<Record<SessionEvent, SessionState>> {
-  return { connected: state, disconnected: state, expired: state, auth_rejected: state, closed: state };
-}
+/** The error code that requests fail with in each terminal state. */
+export const FINAL_CODES = { expired: 'session_expired', closed: 'client_closed', auth_failed: 'auth_failed' } as const;

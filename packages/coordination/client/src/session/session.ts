@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs, unreachable } from '@reeve/base';
+import { type Backoff, backoffMs, messageOf, unreachable } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import {
   type Codec,
@@ -30,14 +30,13 @@ import type { SessionChange, WatchedEvent } from '../coordination.ts';
 import { HostRing, type Server } from '../hosts.ts';
 import { Pipeline } from '../pipeline.ts';
 import type { Request } from '../request.ts';
-import { sendRequest } from '../send-request.ts';
 import { failedPart } from '../transaction.ts';
 import { lossMessage, unsupportedMessage } from '../unsupported-operations.ts';
 import { DeliveryOrder } from '../watches/delivery-order.ts';
 import { setWatchesPackets } from '../watches/set-watches.ts';
 import { WatchRegistry } from '../watches/watch-registry.ts';
 import { type ConnectionActivity, heartbeat, idleTickMs, tickMs } from './heartbeat.ts';
-import { isFinal, nextState, type SessionEvent, type SessionState, toErrorCode } from './session-state.ts';
+import { FINAL_CODES, isFinal, nextState, type SessionEvent, type SessionState } from './session-state.ts';
 import { StallDetector, waitPatiently } from './stall-timers.ts';
 
 const PASSWORD_BYTES = 16;
@@ -155,7 +154,7 @@ export class Session implements ConnectionHandler {
   }
 
   start(): void {
-    this.#tickEvery(this.#timeoutMs);
+    this.#startTicking();
     this.#connect();
   }
 
@@ -166,24 +165,24 @@ export class Session implements ConnectionHandler {
 
   /** Queues a request, and sends it as soon as the connection allows. */
   submit(request: Request): void {
-    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state), this.#rejection);
+    if (isFinal(this.#state)) return request.fail(FINAL_CODES[this.#state], this.#rejection);
     if (this.#closing !== undefined) return request.fail('client_closed');
     if (!this.#pipeline.enqueue(request)) return request.fail('too_many_requests');
-    if (this.#pace === 'idle') this.#tickEvery(this.#timeoutMs);
+    if (this.#pace === 'idle') this.#startTicking();
     this.sendQueued();
   }
 
   /** Like `submit`, for a read that a queued request waits for. */
   submitFirst(request: Request): void {
-    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state), this.#rejection);
+    if (isFinal(this.#state)) return request.fail(FINAL_CODES[this.#state], this.#rejection);
     this.#pipeline.enqueueFirst(request);
-    if (this.#pace === 'idle') this.#tickEvery(this.#timeoutMs);
+    if (this.#pace === 'idle') this.#startTicking();
     this.sendQueued();
   }
 
   /** Sends credentials now and on every later connection. */
   authenticate(body: RequestOf<'auth'>, request: Request): void {
-    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state));
+    if (isFinal(this.#state)) return request.fail(FINAL_CODES[this.#state]);
     this.#authentication.add(body, request);
     if (this.#state !== 'connected') return;
     this.#authentication.presentLast();
@@ -219,7 +218,7 @@ export class Session implements ConnectionHandler {
     this.#timeoutMs = reply.timeoutMs;
     this.#touchedAt = sentAt;
     this.#failures = 0;
-    this.#tickEvery(reply.timeoutMs);
+    this.#startTicking();
     if (this.#settings.sasl !== undefined) return this.#logIn(new SaslLogin(this.#settings.sasl), '');
     if (reply.protocolVersion !== OWNER_LOGIN_VERSION) return this.#begin();
     const login = new SaslLogin((challenge) => findOwnerCredentials(parseOwnerOffer(challenge), connection.ends));
@@ -415,13 +414,8 @@ export class Session implements ConnectionHandler {
   }
 
   #dispatch(event: WatchedEvent): void {
-    for (const { listener, event: delivered } of this.watches.match(event)) {
-      try {
-        listener(this.#chroot.event(delivered));
-      } catch (error) {
-        throwAsync(error);
-      }
-    }
+    for (const { listener, event: delivered } of this.watches.match(event))
+      notify(listener, this.#chroot.event(delivered));
   }
 
   #onPong(): void {
@@ -478,9 +472,9 @@ export class Session implements ConnectionHandler {
     return this.#supportedOps.has(op) ? undefined : lossMessage(op, request);
   }
 
-  #tickEvery(timeoutMs: number, pace: 'busy' | 'idle' = 'busy'): void {
+  #startTicking(pace: 'busy' | 'idle' = 'busy'): void {
     const now = this.#settings.clock.now();
-    const everyMs = pace === 'busy' ? tickMs(timeoutMs) : idleTickMs(this.#activity, timeoutMs, now);
+    const everyMs = pace === 'busy' ? tickMs(this.#timeoutMs) : idleTickMs(this.#activity, this.#timeoutMs, now);
     clearInterval(this.#ticking);
     this.#pace = pace;
     this.#ticking = setInterval(() => this.#tick(), everyMs);
@@ -497,7 +491,7 @@ export class Session implements ConnectionHandler {
     if (this.#state !== 'connected') return;
     const need = heartbeat(this.#activity, this.#timeoutMs, now);
     if (need === 'ping') this.#ping(now);
-    if (this.#pipeline.isEmpty) this.#tickEvery(this.#timeoutMs, 'idle');
+    if (this.#pipeline.isEmpty) this.#startTicking('idle');
     // After a stall, data from the server may be waiting in the socket. Check again after the I/O phase.
     if (need === 'cut') setImmediate(() => this.#cutIfSilent());
   }
@@ -523,18 +517,12 @@ export class Session implements ConnectionHandler {
 
   #advance(event: SessionEvent): void {
     const from = this.#state;
-    const to = nextState[from][event];
+    const to = nextState(from, event);
     if (from === to) return;
     this.#state = to;
-    if (isFinal(to)) this.#release(toErrorCode(to));
+    if (isFinal(to)) this.#release(FINAL_CODES[to]);
     this.#settings.logger.info({ event: 'session_state', from, to, sessionId: this.#id }, 'session state changed');
-    for (const listener of [...this.#listeners]) {
-      try {
-        listener({ from, to });
-      } catch (error) {
-        throwAsync(error);
-      }
-    }
+    for (const listener of [...this.#listeners]) notify(listener, { from, to });
   }
 
   #release(code: 'session_expired' | 'client_closed' | 'auth_failed'): void {
@@ -549,9 +537,30 @@ export class Session implements ConnectionHandler {
   }
 }
 
-/** Reports a listener's error as an uncaught exception, without affecting the other listeners. */
-function throwAsync(error: unknown): void {
-  process.nextTick(() => {
-    throw error;
-  });
+/** Calls a listener. Its error becomes an uncaught exception, and does not affect the other listeners. */
+function notify<E>(listener: (event: E) => void, event: E): void {
+  try {
+    listener(event);
+  } catch (error) {
+    process.nextTick(() => {
+      throw error;
+    });
+  }
+}
+
+/**
+ * Sends a request, or returns why it cannot be sent. Never throws: the error belongs to the request's caller, not to
+ * the code that is draining the queue.
+ */
+function sendRequest(connection: Connection, request: Request, bytesMax: number): string | undefined {
+  const { op, body } = request.call;
+  try {
+    const bytes = connection.send(request, ops[op].request as Codec<unknown>, body);
+    request.bytes = bytes;
+    return bytes > bytesMax
+      ? `the request is ${bytes} bytes, which exceeds the limit of ${bytesMax} (requestBytesMax)`
+      : undefined;
+  } catch (error) {
+    return `invalid arguments for ${op}: ${messageOf(error)}`;
+  }
 }

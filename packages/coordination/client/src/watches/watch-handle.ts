@@ -1,3 +1,4 @@
+import { EventReader } from '@reeve/base';
 import { clientError } from '../client-error.ts';
 import type { Watch, WatchedEvent, WatchListener } from '../coordination.ts';
 
@@ -8,7 +9,7 @@ const EVENTS_MAX = 16_384;
 export class WatchHandle implements Watch {
   readonly #listener: WatchListener;
   readonly #close: () => Promise<void>;
-  readonly #readers = new Set<EventReader>();
+  readonly #readers = new Set<EventReader<WatchedEvent>>();
   #ended = false;
   #closing: Promise<void> | undefined;
 
@@ -28,7 +29,6 @@ export class WatchHandle implements Watch {
   end(): void {
     this.#ended = true;
     for (const reader of this.#readers) reader.end();
-    this.#readers.clear();
   }
 
   close(): Promise<void> {
@@ -39,63 +39,13 @@ export class WatchHandle implements Watch {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<WatchedEvent> {
-    const reader = new EventReader((done) => this.#readers.delete(done));
+    const reader: EventReader<WatchedEvent> = new EventReader({
+      limit: EVENTS_MAX,
+      toOverflowError: () => clientError({ code: 'watch_overflow', outcome: 'failed', op: 'watch' }),
+      onEnd: () => this.#readers.delete(reader),
+    });
     if (this.#ended) reader.end();
     else this.#readers.add(reader);
     return reader;
-  }
-}
-
-/** An async iterator over the events of a watch. */
-class EventReader implements AsyncIterator<WatchedEvent> {
-  readonly #release: (reader: EventReader) => void;
-  #events: WatchedEvent[] = [];
-  #state: 'open' | 'ended' | 'overflowed' = 'open';
-  #wake: (() => void) | undefined;
-
-  constructor(release: (reader: EventReader) => void) {
-    this.#release = release;
-  }
-
-  push(event: WatchedEvent): void {
-    if (this.#state !== 'open') return;
-    if (this.#events.length >= EVENTS_MAX) {
-      this.#events = [];
-      this.#finish('overflowed');
-    } else {
-      this.#events.push(event);
-      this.#wake?.();
-    }
-  }
-
-  end(): void {
-    if (this.#state === 'open') this.#finish('ended');
-  }
-
-  async next(): Promise<IteratorResult<WatchedEvent>> {
-    while (this.#events.length === 0 && this.#state === 'open') {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    const event = this.#events.shift();
-    if (event !== undefined) return { done: false, value: event };
-    if (this.#state === 'overflowed') {
-      this.#state = 'ended';
-      throw clientError({ code: 'watch_overflow', outcome: 'failed', op: 'watch' });
-    }
-    return { done: true, value: undefined };
-  }
-
-  async return(): Promise<IteratorResult<WatchedEvent>> {
-    this.#events = [];
-    this.end();
-    return { done: true, value: undefined };
-  }
-
-  #finish(state: 'ended' | 'overflowed'): void {
-    this.#state = state;
-    this.#release(this);
-    this.#wake?.();
   }
 }

@@ -75,18 +75,10 @@ export class WatchRegistry {
     };
   }
 
-  addOneShot({ kind, path, listener }: { kind: OneShotKind; path: string; listener: WatchListener }): void {
-    const listeners = this.#oneShots[kind].get(path);
-    if (listeners === undefined) this.#oneShots[kind].set(path, new Set([listener]));
-    else listeners.add(listener);
-  }
-
   /** Tracks a read that sets a one-shot watch. */
   beginRead(path: string, listener: WatchListener): ArmingRead {
     const read: ArmingRead = { path, listener, watch: 'wanted', answer: 'awaited' };
-    const others = this.#arming.get(path);
-    if (others === undefined) this.#arming.set(path, new Set([read]));
-    else others.add(read);
+    this.#arming.set(path, (this.#arming.get(path) ?? new Set<ArmingRead>()).add(read));
     return read;
   }
 
@@ -95,7 +87,7 @@ export class WatchRegistry {
     if (kind === undefined) return;
     const { path, listener } = read;
     if (read.watch === 'withdrawn') this.#markOrphaned(path, kind);
-    else this.addOneShot({ kind, path, listener });
+    else this.#oneShots[kind].set(path, (this.#oneShots[kind].get(path) ?? new Set<WatchListener>()).add(listener));
   }
 
   /** Stops tracking a read. Returns the type of any watches cancelled meanwhile, to remove from the server. */

@@ -1,9 +1,9 @@
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
+import { deleteIfExists } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
-import { retrying } from '../recipe/retrying.ts';
-import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
-import { deleteIfExists } from '../shared/withdraw.ts';
+import { retryOrAbort } from '../recipe/retrying.ts';
+import { toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { untilPresence } from './until-presence.ts';
 
 /**
@@ -31,13 +31,8 @@ export class Barrier {
 
   /** Closes the barrier. Idempotent. Throws the same errors as `wait`. */
   async close(options: WaitOptions = {}): Promise<void> {
-    await this.#retrying(options, async () => {
-      try {
-        await createUnder(this.#client, this.path, { data: Buffer.alloc(0), mode: 'persistent' });
-      } catch (error) {
-        if (codeOf(error) !== 'node_exists') throw error;
-      }
-    });
+    const create = () => createUnder(this.#client, this.path, { data: Buffer.alloc(0), mode: 'persistent' });
+    await this.#retrying(options, create).catch(ignoreCodes('node_exists'));
   }
 
   /** Opens the barrier and releases all waiters. Idempotent. Throws the same errors as `wait`. */
@@ -60,7 +55,6 @@ export class Barrier {
   }
 
   #retrying<T>(options: WaitOptions, step: () => Promise<T>): Promise<T> {
-    const stopped = toAbortSignal(options);
-    return raceWithAbort(stopped, this.path, retrying({ client: this.#client, path: this.path, stopped }, step));
+    return retryOrAbort({ client: this.#client, path: this.path, stopped: toAbortSignal(options) }, step);
   }
 }

@@ -1,12 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { codeOf, invariant } from '@reeve/base';
+import { ignoreCodes, invariant } from '@reeve/base';
 import { type Coordination, type ReadResult, readMany } from '@reeve/client';
-import { waitForCleanup } from '../recipe/cleanup.ts';
+import { deleteIfExists, retryCleanup, waitForCleanup } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
 import { RecipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
-import { retrying } from '../recipe/retrying.ts';
+import { retrying, retryOrAbort } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
-import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
 import { untilPresence } from './until-presence.ts';
 
 const READY = 'ready';
@@ -109,7 +108,7 @@ export class DoubleBarrier {
       await this.#retrying(wanted, () => this.#endRound());
     } catch (error) {
       await this.#deleteMember(this.#own);
-      await withdraw(this.#client, this.path, () => this.#endRoundIfLast());
+      await retryCleanup(this.#client, this.path, () => this.#endRoundIfLast());
       throw error;
     } finally {
       this.#state = 'outside';
@@ -130,13 +129,9 @@ export class DoubleBarrier {
   }
 
   async #create(): Promise<void> {
-    try {
-      const { data = Buffer.alloc(0) } = this.#options;
-      await createUnder(this.#client, this.#own, { data, mode: 'ephemeral' });
-    } catch (error) {
-      // The name is unique, so `node_exists` means that an earlier attempt succeeded.
-      if (codeOf(error) !== 'node_exists') throw error;
-    }
+    const { data = Buffer.alloc(0) } = this.#options;
+    // The name is unique, so `node_exists` means that an earlier attempt succeeded.
+    await createUnder(this.#client, this.#own, { data, mode: 'ephemeral' }).catch(ignoreCodes('node_exists'));
   }
 
   /** Creates `ready` if enough members are present. The last member to arrive sees all the others. */
@@ -145,11 +140,7 @@ export class DoubleBarrier {
     // List again after the cleanup, which may have deleted a `ready` that a member of the new round just created.
     const members = await this.#members();
     if (members.length < this.#options.members) return;
-    try {
-      await this.#client.create(this.#ready, null);
-    } catch (error) {
-      if (codeOf(error) !== 'node_exists') throw error;
-    }
+    await this.#client.create(this.#ready, null).catch(ignoreCodes('node_exists'));
   }
 
   async #members(): Promise<readonly string[]> {
@@ -168,7 +159,7 @@ export class DoubleBarrier {
 
   /** Takes the path as an argument because the delete may outlive this round while the client is disconnected. */
   #deleteMember(own: string): Promise<void> {
-    return withdraw(this.#client, this.path, () => deleteIfExists(this.#client, own));
+    return retryCleanup(this.#client, this.path, () => deleteIfExists(this.#client, own));
   }
 
   /**
@@ -198,6 +189,6 @@ export class DoubleBarrier {
   }
 
   #retrying<T>(stopped: AbortSignal, step: () => Promise<T>): Promise<T> {
-    return raceWithAbort(stopped, this.path, retrying({ client: this.#client, path: this.path, stopped }, step));
+    return retryOrAbort({ client: this.#client, path: this.path, stopped }, step);
   }
 }

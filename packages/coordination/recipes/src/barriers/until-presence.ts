@@ -1,8 +1,8 @@
-import type { Coordination, Stat } from '@reeve/client';
-import { retrying } from '../recipe/retrying.ts';
-import { anySignal, raceWithAbort } from '../recipe/waiting.ts';
-import { sessionEnd } from '../shared/session-end.ts';
-import { withdraw } from '../shared/withdraw.ts';
+import { deferred } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
+import { retryCleanup } from '../recipe/cleanup.ts';
+import { retryOrAbort } from '../recipe/retrying.ts';
+import { duringSession, raceWithAbort } from '../recipe/waiting.ts';
 
 /** The condition to wait for: that a znode exists, or that it does not. */
 export interface Presence {
@@ -16,37 +16,18 @@ export interface Presence {
  * @throws RecipeError `session_over`, or the abort reason of `stopped`
  * @throws ClientError if the server rejects a request
  */
-export async function untilPresence(client: Coordination, presence: Presence, stopped: AbortSignal) {
-  const end = sessionEnd(client, presence.path);
-  const wanted = anySignal(stopped, end.signal);
-  try {
-    for (;;) {
-      const result = await checkOnce(client, presence, wanted);
-      if (result !== 'otherwise') return result.stat;
+export function untilPresence(client: Coordination, { path, is }: Presence, stopped: AbortSignal) {
+  return duringSession({ client, path, stopped }, async (wanted) => {
+    let changed = deferred();
+    const watch = () => changed.resolve();
+    try {
+      for (; ; changed = deferred()) {
+        const stat = await retryOrAbort({ client, path, stopped: wanted }, () => client.exists(path, { watch }));
+        if ((stat !== undefined) === (is === 'there')) return stat;
+        await raceWithAbort(wanted, path, changed.promise);
+      }
+    } finally {
+      await retryCleanup(client, path, () => client.unwatch(path, watch));
     }
-  } finally {
-    end.dispose();
-  }
-}
-
-/** Checks the condition once. If it does not hold, waits for the next change. */
-async function checkOnce(client: Coordination, { path, is }: Presence, wanted: AbortSignal) {
-  let fire: () => void = () => undefined;
-  const changed = new Promise<void>((resolve) => {
-    fire = resolve;
   });
-  const watch = () => fire();
-  try {
-    const read = retrying({ client, path, stopped: wanted }, () => client.exists(path, { watch }));
-    const stat: Stat | undefined = await raceWithAbort(wanted, path, read);
-    if ((stat !== undefined) === (is === 'there')) {
-      await withdraw(client, path, () => client.unwatch(path, watch));
-      return { stat };
-    }
-    await raceWithAbort(wanted, path, changed);
-    return 'otherwise';
-  } catch (error) {
-    await withdraw(client, path, () => client.unwatch(path, watch));
-    throw error;
-  }
 }

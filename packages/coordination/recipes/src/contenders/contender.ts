@@ -1,4 +1,4 @@
-import { type Clock, codeOf, invariant } from '@reeve/base';
+import { type Clock, deferred, ignoreCodes, invariant } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Coordination, monotonicClock, type SessionChange, type WatchedEvent } from '@reeve/client';
 import { disarm, retryCleanup } from '../recipe/cleanup.ts';
@@ -6,8 +6,8 @@ import { RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
+import { listContenders } from './participants.ts';
 import { ProtectedZnode, type ProtectedZnodeOptions } from './protected-znode.ts';
-import { sortContenders } from './sequence-order.ts';
 
 /**
  * `waiting`: queued behind other contenders. `granted`: holds the lock. `lost`: the lock or the queue position was
@@ -58,9 +58,9 @@ export interface ContenderOptions extends ProtectedZnodeOptions, SafetyOptions {
   readonly follows?: 'one' | 'line';
   /**
    * Given the sorted contender names and this contender's index, returns the contender that blocks it, or `undefined`
-   * if it can be granted.
+   * if it can be granted. Default: its predecessor.
    */
-  readonly ahead: (contenders: readonly string[], own: number) => string | undefined;
+  readonly ahead?: (contenders: readonly string[], own: number) => string | undefined;
 }
 
 /**
@@ -145,17 +145,11 @@ export class Contender {
   async turn(signal?: AbortSignal): Promise<void> {
     if (this.#state === 'granted') return;
     const wanted = toAbortSignal({ signal }, this.#ended.signal);
-    let unsubscribe = (): void => undefined;
-    const granted = new Promise<void>((resolve) => {
-      unsubscribe = this.#hub.subscribe((event) => {
-        if (event.kind === 'granted') resolve();
-      });
+    const granted = deferred();
+    const unsubscribe = this.#hub.subscribe((event) => {
+      if (event.kind === 'granted') granted.resolve();
     });
-    try {
-      await this.#raceWithAbort(wanted, granted);
-    } finally {
-      unsubscribe();
-    }
+    await this.#raceWithAbort(wanted, granted.promise).finally(unsubscribe);
   }
 
   /**
@@ -231,39 +225,31 @@ export class Contender {
   async #checkOnce(): Promise<void> {
     // Pipeline both reads: the first check determines the latency of an uncontended lock.
     const isFirst = this.#czxid === 0;
-    const [contenders] = await Promise.all([this.#listContenders(), isFirst ? this.#watchOwn() : undefined]);
+    const listed = listContenders(this.#client, this.#options.path);
+    const [contenders] = await Promise.all([listed, isFirst ? this.#watchOwn() : undefined]);
     if (this.#isOver) return;
     const own = contenders.indexOf(this.#own.name as string);
     if (own === -1) return this.#lose('removed');
     if (this.#state === 'granted') return;
-    const first = this.#options.ahead(contenders, own);
+    const first = this.#findAhead(contenders, own);
     if (first === undefined) return this.#grant();
     if (this.#options.follows === 'line') await this.#watchParent();
     else await this.#watchPredecessor(`${this.#options.path}/${first}`);
     if (this.#isOver) await this.#unwatch();
   }
 
-  async #listContenders(watch?: () => void): Promise<readonly string[]> {
-    try {
-      return sortContenders(
-        await this.#client.getChildren(this.#options.path, { ...(watch !== undefined && { watch }) }),
-      );
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      // The parent was deleted, along with all contenders.
-      return [];
-    }
+  #findAhead(contenders: readonly string[], own: number): string | undefined {
+    const { ahead } = this.#options;
+    return ahead === undefined ? contenders[own - 1] : ahead(contenders, own);
   }
 
   async #watchOwn(): Promise<void> {
-    try {
-      const { stat, data } = await this.#client.getData(this.path as string, { watch: this.#ownChanged });
-      this.#czxid = stat.czxid;
-      if (stat.version > 0) this.#emitWritten(Buffer.from(data ?? ''));
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      this.#lose('removed');
-    }
+    const own = await this.#client
+      .getData(this.path as string, { watch: this.#ownChanged })
+      .catch(ignoreCodes('no_node'));
+    if (own === undefined) return this.#lose('removed');
+    this.#czxid = own.stat.czxid;
+    if (own.stat.version > 0) this.#emitWritten(Buffer.from(own.data ?? ''));
   }
 
   #emitWritten(data: Buffer): void {
@@ -274,23 +260,20 @@ export class Contender {
   async #watchPredecessor(watched: string): Promise<void> {
     if (watched === this.#watched) return;
     await this.#unwatch();
-    try {
-      await this.#client.getData(watched, { watch: this.#changed });
-      this.#watched = watched;
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      // The blocking contender was deleted after the listing, so check again.
-      this.#checking = 'rerun';
-    }
+    const found = await this.#client.getData(watched, { watch: this.#changed }).catch(ignoreCodes('no_node'));
+    // If the blocking contender was deleted after the listing, check again.
+    if (found === undefined) this.#checking = 'rerun';
+    else this.#watched = watched;
   }
 
   async #watchParent(): Promise<void> {
-    const { path, ahead } = this.#options;
+    const { path } = this.#options;
     if (this.#watched === path) return;
-    const contenders = await this.#listContenders(this.#changed);
+    const contenders = await listContenders(this.#client, path, { watch: this.#changed });
     this.#watched = path;
     // The children may have changed between the unwatched read and this one.
-    if (ahead(contenders, contenders.indexOf(this.#own.name as string)) === undefined) this.#checking = 'rerun';
+    if (this.#findAhead(contenders, contenders.indexOf(this.#own.name as string)) === undefined)
+      this.#checking = 'rerun';
   }
 
   readonly #ownChanged = ({ type }: WatchedEvent): void => {
@@ -385,13 +368,8 @@ export class Contender {
 
   async #cleanUp(): Promise<void> {
     if (!this.#own.wasTried) return;
-    try {
-      // Deleting the znode also consumes the watch on it.
-      const step = async () => void (await Promise.all([this.#own.delete(), this.#unwatch()]));
-      await retryCleanup(this.#client, this.#options.path, step);
-    } catch (error) {
-      if (codeOf(error) !== 'session_over') throw error;
-    }
+    // Deleting the znode also consumes the watch on it.
+    await retryCleanup(this.#client, this.#options.path, () => Promise.all([this.#own.delete(), this.#unwatch()]));
   }
 
   async #unwatch(): Promise<void> {

@@ -1,48 +1,32 @@
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
-import type { Contender, ContenderEvent, ContenderLoss } from './contender.ts';
+import type { Contender, ContenderEvent } from './contender.ts';
 import type { Lease, LeaseEvent, LeaseState } from './lease.ts';
 import { isRevocation } from './revocation.ts';
 
-/** A lease backed by a contender that has been granted. */
-export class HeldLease implements Lease {
+/** The state machine of a lease. */
+export abstract class BaseLease implements Lease {
   readonly path: string;
   readonly fence: number;
   readonly signal: AbortSignal;
   readonly events: RecipeEvents<LeaseEvent>;
-  readonly #contender: Contender;
+  abstract readonly revocation: Lease['revocation'];
   readonly #hub: EventHub<LeaseEvent>;
   readonly #lost = new AbortController();
-  readonly #releaseLock: () => Promise<void>;
-  readonly #unsubscribe: () => void;
   #state: LeaseState = 'held';
-  #revocation: Lease['revocation'];
   #released: Promise<void> | undefined;
 
-  /** @param releaseLock releases the lease. Defaults to deleting the contender's znode. */
-  constructor(contender: Contender, releaseLock: () => Promise<void> = () => contender.leave()) {
-    this.#contender = contender;
-    this.path = contender.path as string;
-    this.fence = contender.fence;
-    this.#releaseLock = releaseLock;
-    this.#hub = new EventHub(this.path);
-    this.events = this.#hub;
+  constructor({ path, fence }: Pick<Lease, 'path' | 'fence'>) {
+    this.path = path;
+    this.fence = fence;
     this.signal = this.#lost.signal;
-    this.#revocation = isRevocation(contender.written) ? 'asked' : 'none';
-    this.#unsubscribe = contender.events.subscribe((event) => this.#changed(event));
-    // The contender may have been lost since it was granted, and will not emit that event again.
-    if (contender.loss !== undefined) this.#lose(contender.loss);
+    this.#hub = new EventHub(path);
+    this.events = this.#hub;
   }
 
   get state(): LeaseState {
-    // Reading the contender's state checks the session deadline, which may mark it as lost.
-    const { state, loss } = this.#contender;
-    if (state === 'lost' && loss !== undefined) this.#lose(loss);
+    this.checkDeadline();
     return this.#state;
-  }
-
-  get revocation(): Lease['revocation'] {
-    return this.#revocation;
   }
 
   release(): Promise<void> {
@@ -50,26 +34,61 @@ export class HeldLease implements Lease {
     return this.#released;
   }
 
-  async #release(): Promise<void> {
-    if (this.state === 'held') this.#state = 'released';
-    this.#unsubscribe();
-    this.#hub.end();
-    await this.#releaseLock();
-  }
+  /** Reports the loss of the lease if the session deadline has passed. */
+  protected abstract checkDeadline(): void;
 
-  #changed(event: ContenderEvent): void {
-    if (this.#state !== 'held') return;
-    if (event.kind === 'lost') return this.#lose(event);
-    if (event.kind !== 'written' || !isRevocation(event.data)) return;
-    this.#revocation = 'asked';
-    this.#hub.emit({ kind: 'revocation_asked' });
-  }
+  protected abstract releaseLock(): Promise<void>;
 
-  #lose(event: ContenderLoss): void {
+  /** Emits an event, unless the lease has ended. */
+  protected report(event: LeaseEvent): void {
     if (this.#state !== 'held') return;
+    if (event.kind !== 'lost') return this.#hub.emit(event);
     this.#state = 'lost';
     this.#lost.abort(recipeError('lost', this.path));
     this.#hub.emit(event);
     this.#hub.end();
+  }
+
+  async #release(): Promise<void> {
+    if (this.state === 'held') this.#state = 'released';
+    this.#hub.end();
+    await this.releaseLock();
+  }
+}
+
+/** A lease backed by a contender that has been granted. */
+export class HeldLease extends BaseLease {
+  revocation: Lease['revocation'];
+  readonly #contender: Contender;
+  readonly #leave: () => Promise<void>;
+  readonly #unsubscribe: () => void;
+
+  /** @param leave releases the lease. Defaults to deleting the contender's znode. */
+  constructor(contender: Contender, leave: () => Promise<void> = () => contender.leave()) {
+    super({ path: contender.path as string, fence: contender.fence });
+    this.#contender = contender;
+    this.#leave = leave;
+    this.revocation = isRevocation(contender.written) ? 'asked' : 'none';
+    this.#unsubscribe = contender.events.subscribe((event) => this.#changed(event));
+    // The contender may have been lost since it was granted, and will not emit that event again.
+    if (contender.loss !== undefined) this.report(contender.loss);
+  }
+
+  protected checkDeadline(): void {
+    // Reading the contender's state checks the session deadline, which may mark it as lost.
+    const { state, loss } = this.#contender;
+    if (state === 'lost' && loss !== undefined) this.report(loss);
+  }
+
+  protected releaseLock(): Promise<void> {
+    this.#unsubscribe();
+    return this.#leave();
+  }
+
+  #changed(event: ContenderEvent): void {
+    if (event.kind === 'lost') return this.report(event);
+    if (event.kind !== 'written' || !isRevocation(event.data)) return;
+    this.revocation = 'asked';
+    this.report({ kind: 'revocation_asked' });
   }
 }

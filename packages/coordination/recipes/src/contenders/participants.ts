@@ -1,9 +1,6 @@
-import { codeOf } from '@reeve/base';
-import { type Coordination, type ReadPart, readMany, type SessionId } from '@reeve/client';
+import { fallBackOn } from '@reeve/base';
+import { type Coordination, type ReadPart, readMany, type SessionId, type WatchOptions } from '@reeve/client';
 import { sortContenders } from './sequence-order.ts';
-
-/** Maximum number of znodes per multiRead. */
-const READ_BATCH_SIZE = 256;
 
 /** A holder of, or waiter for, a lock, a semaphore permit or leadership. */
 export interface Participant {
@@ -30,34 +27,19 @@ export async function listParticipants(
   { path, holds }: ParticipantQuery,
 ): Promise<readonly Participant[]> {
   const contenders = await listContenders(client, path);
-  const found: Participant[] = [];
-  for (let from = 0; from < contenders.length; from += READ_BATCH_SIZE) {
-    const names = contenders.slice(from, from + READ_BATCH_SIZE);
-    const parts = names.map((name): ReadPart => ({ op: 'getData', path: `${path}/${name}` }));
-    const results = await readMany(client, parts);
-    for (const [at, result] of results.entries()) {
-      // Deleted since the listing.
-      if (!result.ok || !('data' in result)) continue;
-      const { czxid, ctime, ephemeralOwner } = result.stat;
-      found.push({
-        path: `${path}/${names[at]}`,
-        role: holds(contenders, from + at) ? 'holds' : 'waits',
-        // Copy the data, which is a view into a larger network buffer.
-        data: Buffer.from(result.data ?? ''),
-        fence: czxid,
-        since: ctime,
-        sessionId: ephemeralOwner,
-      });
-    }
-  }
-  return found;
+  const parts = contenders.map((name): ReadPart => ({ op: 'getData', path: `${path}/${name}` }));
+  return (await readMany(client, parts)).flatMap((result, at): Participant[] => {
+    // Deleted since the listing.
+    if (!('data' in result)) return [];
+    const { czxid: fence, ctime: since, ephemeralOwner: sessionId } = result.stat;
+    const role = holds(contenders, at) ? 'holds' : 'waits';
+    // Copy the data, which is a view into a larger network buffer.
+    const data = Buffer.from(result.data ?? '');
+    return [{ path: `${path}/${contenders[at]}`, role, data, fence, since, sessionId }];
+  });
 }
 
-async function listContenders(client: Coordination, path: string): Promise<readonly string[]> {
-  try {
-    return sortContenders(await client.getChildren(path));
-  } catch (error) {
-    if (codeOf(error) === 'no_node') return [];
-    throw error;
-  }
+/** Lists the contenders in sequence order. A deleted parent has none. */
+export async function listContenders(client: Coordination, path: string, options: WatchOptions = {}) {
+  return sortContenders(await client.getChildren(path, options).catch(fallBackOn('no_node', [])));
 }

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { codeOf } from '@reeve/base';
+import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { ensurePath } from '../recipe/ensure-path.ts';
+import { deleteIfExists } from '../recipe/cleanup.ts';
+import { ensureContainer } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { sequenceSuffix } from './sequence-order.ts';
 
@@ -65,7 +66,7 @@ export class ProtectedZnode {
       } catch (error) {
         if (codeOf(error) !== 'no_node' || missing >= MISSING_MAX) throw error;
         if (this.#options.sibling !== undefined) throw recipeError('lost', this.#options.sibling);
-        await this.#ensureParent();
+        await ensureContainer(this.#client, this.#options.path);
       }
     }
   }
@@ -74,12 +75,7 @@ export class ProtectedZnode {
   async delete(): Promise<void> {
     if (!this.#tried) return;
     this.#name ??= await this.#find();
-    if (this.path === undefined) return;
-    try {
-      await this.#client.delete(this.path);
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-    }
+    if (this.path !== undefined) await deleteIfExists(this.#client, this.path);
   }
 
   async #createOnce(signal: AbortSignal): Promise<string> {
@@ -104,30 +100,9 @@ export class ProtectedZnode {
   /** Finds the znode left by a create whose response was lost. */
   async #find(): Promise<string | undefined> {
     const { path } = this.#options;
-    try {
-      // Sync first: the create may have gone through another server.
-      await this.#client.sync(path);
-      return (await this.#client.getChildren(path)).find((name) => name.startsWith(this.#prefix));
-    } catch (error) {
-      if (codeOf(error) === 'no_node') return undefined;
-      throw error;
-    }
-  }
-
-  /** Creates the parent as a container, as Curator does, so that the server deletes it once it is empty. */
-  async #ensureParent(): Promise<void> {
-    const { path } = this.#options;
-    try {
-      await this.#client.create(path, null, { mode: 'container' });
-    } catch (error) {
-      const code = codeOf(error);
-      if (code === 'engine_unsupported') return ensurePath(this.#client, path);
-      const slash = path.lastIndexOf('/');
-      if (code === 'node_exists') return;
-      if (code !== 'no_node' || slash <= 0) throw error;
-      // Create only the missing ancestors: ACLs may forbid creating children higher up.
-      await ensurePath(this.#client, path.slice(0, slash));
-      await this.#ensureParent();
-    }
+    // Sync first: the create may have gone through another server.
+    await this.#client.sync(path).catch(ignoreCodes('no_node'));
+    const names = await this.#client.getChildren(path).catch(ignoreCodes('no_node'));
+    return names?.find((name) => name.startsWith(this.#prefix));
   }
 }

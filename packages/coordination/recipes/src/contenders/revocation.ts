@@ -1,5 +1,6 @@
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
+import type { Participant } from './participants.ts';
 
 /** The data that requests revocation (Curator's `LockInternals.REVOKE_MESSAGE`). */
 const REVOKE = Buffer.from('__REVOKE__');
@@ -14,11 +15,13 @@ export function isRevocation(data: Uint8Array | undefined): boolean {
  * the znode does not exist.
  */
 export async function askToRevoke(client: Coordination, path: string): Promise<'asked' | 'gone'> {
-  try {
-    await client.setData(path, REVOKE);
-    return 'asked';
-  } catch (error) {
-    if (codeOf(error) === 'no_node') return 'gone';
-    throw error;
-  }
+  const stat = await client.setData(path, REVOKE).catch(ignoreCodes('no_node'));
+  return stat === undefined ? 'gone' : 'asked';
+}
+
+/** Asks the holders among the participants to release the lock. Returns their number. */
+export async function askHoldersToRevoke(client: Coordination, participants: readonly Participant[]): Promise<number> {
+  const holders = participants.filter(({ role }) => role === 'holds');
+  const answers = await Promise.all(holders.map(({ path }) => askToRevoke(client, path)));
+  return answers.filter((answer) => answer === 'asked').length;
 }

@@ -46,7 +46,6 @@ export interface ElectionOptions extends SafetyOptions {
  */
 export class LeaderElection {
   readonly events: RecipeEvents<ElectionEvent>;
-  readonly #hub: EventHub<ElectionEvent>;
   readonly #client: Coordination;
   readonly #path: string;
   readonly #contender: Contender;
@@ -56,10 +55,8 @@ export class LeaderElection {
     const { name = 'candidate-', ...rest } = options;
     this.#client = client;
     this.#path = options.path;
-    this.#hub = new EventHub(options.path);
-    this.events = this.#hub;
-    this.#contender = new Contender(client, { ...rest, name, ahead: (contenders, own) => contenders[own - 1] });
-    this.#contender.events.subscribe((event) => this.#changed(event));
+    this.#contender = new Contender(client, { ...rest, name });
+    this.events = EventHub.map(this.#contender.events, (event) => this.#toElectionEvent(event));
   }
 
   /** The current state. Checks the session deadline, so a process that was paused too long sees `lost`. */
@@ -99,19 +96,13 @@ export class LeaderElection {
    * Leaves the election, so that the next candidate takes over immediately. Takes at most two seconds. While
    * disconnected it returns at once, and the znode is deleted on reconnect or session expiry. Idempotent.
    */
-  async stop(): Promise<void> {
-    this.#hub.end();
-    await this.#contender.leave();
+  stop(): Promise<void> {
+    return this.#contender.leave();
   }
 
-  #changed(event: ContenderEvent): void {
-    if (event.kind === 'granted') {
-      const candidate = { path: this.#contender.path as string, czxid: this.#contender.czxid };
-      this.#hub.emit({ kind: 'elected', candidate });
-    } else if (event.kind === 'lost') {
-      this.#hub.emit(event);
-      this.#hub.end();
-    }
+  #toElectionEvent(event: ContenderEvent): ElectionEvent | undefined {
+    if (event.kind !== 'granted') return event.kind === 'lost' ? event : undefined;
+    return { kind: 'elected', candidate: { path: this.#contender.path as string, czxid: this.#contender.czxid } };
   }
 }
 

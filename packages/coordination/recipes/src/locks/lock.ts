@@ -1,6 +1,8 @@
+import { hostname } from 'node:os';
 import type { SafetyOptions } from '../contenders/contender.ts';
 import type { Lease } from '../contenders/lease.ts';
 import type { Participant } from '../contenders/participants.ts';
+import { recipeError } from '../recipe/recipe-error.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 
 /** Options shared by all locks. */
@@ -43,4 +45,25 @@ export interface Lock {
   participants(): Promise<readonly Participant[]>;
   /** Asks all holders to release the lock. They receive `revocation_asked` and may ignore it. Returns their number. */
   askToRevoke(): Promise<number>;
+}
+
+/** Runs `work` under a lease and always releases it. Throws `lost` if the lease was lost meanwhile. */
+export async function runWith<L extends Lease, T>(lease: L, work: (lease: L) => Promise<T> | T): Promise<T> {
+  let result: T;
+  try {
+    result = await work(lease);
+  } catch (error) {
+    // Do not let a release error hide the original one.
+    await lease.release().catch(() => undefined);
+    throw error;
+  }
+  const { state } = lease;
+  await lease.release();
+  if (state === 'lost') throw recipeError('lost', lease.path);
+  return result;
+}
+
+/** The default data of lock znodes: JSON with this process's `host` and `pid`. */
+export function selfDescription(): Uint8Array {
+  return Buffer.from(JSON.stringify({ host: hostname(), pid: process.pid }));
 }

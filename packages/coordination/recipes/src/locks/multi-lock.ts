@@ -1,13 +1,12 @@
 import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import type { Lease, LeaseEvent, LeaseState } from '../contenders/lease.ts';
+import { BaseLease } from '../contenders/held-lease.ts';
+import type { Lease } from '../contenders/lease.ts';
 import type { Participant } from '../contenders/participants.ts';
 import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
-import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
-import { toAbortSignal } from '../recipe/waiting.ts';
-import type { AcquireOptions, Lock, LockOptions } from './lock.ts';
+import { shareDeadline } from '../recipe/waiting.ts';
+import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts';
 import { Mutex } from './mutex.ts';
-import { runWith } from './run-with.ts';
 
 /** Options of `MultiLock`. */
 export type MultiLockOptions =
@@ -48,12 +47,10 @@ export class MultiLock implements Lock {
   }
 
   async acquire(options: AcquireOptions = {}): Promise<MultiLease> {
-    const { owner, signal, timeoutMs } = options;
-    // One deadline covers all the locks.
-    const wait = timeoutMs === 0 ? { signal, timeoutMs } : { signal: toAbortSignal(options) };
+    const each = { owner: options.owner, ...shareDeadline(options) };
     const leases: Lease[] = [];
     try {
-      for (const lock of this.#locks) leases.push(await lock.acquire({ owner, ...wait }));
+      for (const lock of this.#locks) leases.push(await lock.acquire(each));
       if (leases.some(({ state }) => state !== 'held')) throw recipeError('lost', this.path);
       return new CombinedLease(leases);
     } catch (error) {
@@ -63,8 +60,7 @@ export class MultiLock implements Lock {
   }
 
   async run<T>(work: (lease: MultiLease) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
-    const lease = await this.acquire(options);
-    return runWith(lease, () => work(lease));
+    return runWith(await this.acquire(options), work);
   }
 
   /** Lists the participants of each lock, in path order. */
@@ -94,56 +90,25 @@ async function releaseAll(leases: readonly Lease[]): Promise<void> {
 }
 
 /** Combines leases. It is lost when any of them is lost, and revoked when any is revoked. */
-class CombinedLease implements MultiLease {
-  readonly path: string;
-  readonly fence: number;
-  readonly signal: AbortSignal;
-  readonly events: RecipeEvents<LeaseEvent>;
+class CombinedLease extends BaseLease implements MultiLease {
   readonly leases: readonly Lease[];
-  readonly #hub: EventHub<LeaseEvent>;
-  readonly #lost = new AbortController();
-  #state: LeaseState = 'held';
-  #released: Promise<void> | undefined;
 
   constructor(leases: readonly Lease[]) {
-    const last = leases.at(-1) as Lease;
+    super(leases.at(-1) as Lease);
     this.leases = leases;
-    this.path = last.path;
-    this.fence = last.fence;
-    this.signal = this.#lost.signal;
-    this.#hub = new EventHub(last.path);
-    this.events = this.#hub;
-    for (const lease of leases) lease.events.subscribe((event) => this.#changed(event));
-  }
-
-  get state(): LeaseState {
-    // Reading a lease's state checks the session deadline, which may emit `lost`.
-    for (const { state } of this.leases) if (state === 'lost') break;
-    return this.#state;
+    for (const lease of leases) lease.events.subscribe((event) => this.report(event));
   }
 
   get revocation(): Lease['revocation'] {
     return this.leases.some(({ revocation }) => revocation === 'asked') ? 'asked' : 'none';
   }
 
-  release(): Promise<void> {
-    this.#released ??= this.#release();
-    return this.#released;
+  protected checkDeadline(): void {
+    // Reading a lease's state checks the session deadline, which may emit `lost`.
+    for (const { state } of this.leases) if (state === 'lost') break;
   }
 
-  async #release(): Promise<void> {
-    if (this.state === 'held') this.#state = 'released';
-    this.#hub.end();
-    await releaseAll(this.leases);
-  }
-
-  #changed(event: LeaseEvent): void {
-    if (this.#state !== 'held') return;
-    if (event.kind === 'lost') {
-      this.#state = 'lost';
-      this.#lost.abort(recipeError('lost', this.path));
-    }
-    this.#hub.emit(event);
-    if (event.kind === 'lost') this.#hub.end();
+  protected releaseLock(): Promise<void> {
+    return releaseAll(this.leases);
   }
 }

@@ -24,6 +24,6 @@ export class Mutex extends FairLock {
   constructor(client: Coordination, options: MutexOptions) {
     requireKnownOptions(options, 'Mutex', { path: true, name: true, data: true, safetyMs: true, clock: true });
     const { name = 'lock-', ...rest } = options;
-    super(client, { ...rest, name, ahead: (contenders, own) => contenders[own - 1] });
+    super(client, { ...rest, name });
   }
 }

@@ -38,11 +38,7 @@ export class ReadWriteLock {
     requireKnownOptions(options, 'ReadWriteLock', { path: true, data: true, safetyMs: true, clock: true });
     this.path = options.path;
     this.#client = client;
-    const write = new FairLock(client, {
-      ...options,
-      name: WRITE,
-      ahead: (contenders, own) => contenders[own - 1],
-    });
+    const write = new FairLock(client, { ...options, name: WRITE });
     this.write = write;
     this.read = new FairLock(client, {
       ...options,

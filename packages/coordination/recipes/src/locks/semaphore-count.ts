@@ -1,4 +1,4 @@
-import { codeOf, invariant } from '@reeve/base';
+import { deferred, ignoreCodes, invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '../recipe/ensure-path.ts';
 import { retrying } from '../recipe/retrying.ts';
@@ -20,11 +20,8 @@ export class SemaphoreCount {
   /** Returns the count, or `undefined` if none has been set. */
   async read(watch?: () => void): Promise<number | undefined> {
     for (;;) {
-      try {
-        return decodeCount((await this.#client.getData(this.#path, { ...(watch !== undefined && { watch }) })).data);
-      } catch (error) {
-        if (codeOf(error) !== 'no_node') throw error;
-      }
+      const znode = await this.#client.getData(this.#path, watch && { watch }).catch(ignoreCodes('no_node'));
+      if (znode !== undefined) return decodeCount(znode.data);
       if (watch === undefined) return undefined;
       // Watch for the znode's creation. If it already exists by now, read it again.
       if ((await this.#client.exists(this.#path, { watch })) === undefined) return undefined;
@@ -38,8 +35,7 @@ export class SemaphoreCount {
     );
     const data = Buffer.alloc(COUNT_BYTES);
     data.writeInt32BE(count);
-    const { signal: stopped } = new AbortController();
-    await retrying({ client: this.#client, path: this.#path, stopped }, async () => {
+    await retrying({ client: this.#client, path: this.#path }, async () => {
       // Check first: a client may be allowed to set the count but not to create it.
       if ((await this.#client.exists(this.#path)) === undefined) await ensurePath(this.#client, this.#path);
       await this.#client.setData(this.#path, data);
@@ -48,23 +44,15 @@ export class SemaphoreCount {
 
   /** Calls `changed` with the count now and on every change, until `stopped` is aborted. Never rejects. */
   async follow(changed: (count: number | undefined) => void, stopped: AbortSignal): Promise<void> {
-    let dirty = true;
-    let wake = () => {};
-    const onChange = () => {
-      dirty = true;
-      wake();
-    };
+    let change = deferred();
+    const onChange = () => change.resolve();
     stopped.addEventListener('abort', onChange, { once: true });
     const retry = { client: this.#client, path: this.#path, stopped };
     try {
       while (!stopped.aborted) {
-        dirty = false;
+        change = deferred();
         changed(await retrying(retry, () => this.read(onChange)));
-        if (!dirty) {
-          await new Promise<void>((resolve) => {
-            wake = resolve;
-          });
-        }
+        await change.promise;
       }
     } catch {
       // The waiting contender hits the same error and reports it.

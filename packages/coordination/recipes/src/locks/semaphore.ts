@@ -4,14 +4,12 @@ import { Contender, type ContenderOptions } from '../contenders/contender.ts';
 import { HeldLease } from '../contenders/held-lease.ts';
 import type { Lease } from '../contenders/lease.ts';
 import { listParticipants, type Participant } from '../contenders/participants.ts';
-import { askToRevoke } from '../contenders/revocation.ts';
+import { askHoldersToRevoke } from '../contenders/revocation.ts';
 import { waitForCleanup } from '../recipe/cleanup.ts';
 import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
-import { toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
-import type { LockOptions } from './lock.ts';
-import { runWith } from './run-with.ts';
-import { selfDescription } from './self-description.ts';
+import { shareDeadline, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
+import { type LockOptions, runWith, selfDescription } from './lock.ts';
 import { SemaphoreCount } from './semaphore-count.ts';
 
 /** Options of `Semaphore`. */
@@ -66,12 +64,8 @@ export class Semaphore {
    * @throws ClientError if the server rejects a request
    */
   async acquire(options: WaitOptions = {}): Promise<Lease> {
-    const { signal, timeoutMs } = options;
-    const wait = timeoutMs === 0 ? { signal, timeoutMs } : { signal: toAbortSignal(options) };
-    const internalLock = this.#createContender('locks', {
-      name: 'lock-',
-      ahead: (contenders, own) => contenders[own - 1],
-    });
+    const wait = shareDeadline(options);
+    const internalLock = this.#createContender('locks', { name: 'lock-' });
     await internalLock.take(wait);
     try {
       const lease = new HeldLease(await this.#takeLease(wait));
@@ -121,9 +115,7 @@ export class Semaphore {
 
   /** Asks all holders to release their leases. Returns their number. */
   async askToRevoke(): Promise<number> {
-    const holders = (await this.participants()).filter(({ role }) => role === 'holds');
-    const answers = await Promise.all(holders.map(({ path }) => askToRevoke(this.#client, path)));
-    return answers.filter((answer) => answer === 'asked').length;
+    return askHoldersToRevoke(this.#client, await this.participants());
   }
 
   /** Called while holding the internal lock, so no other client adds a lease meanwhile. */

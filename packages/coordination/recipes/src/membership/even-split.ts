@@ -1,4 +1,4 @@
-import { invariant } from '@reeve/base';
+import { hash32, invariant } from '@reeve/base';
 
 /** Maximum names times members. It bounds the sort, and a pair index must fit in a double next to 29 affinity bits. */
 const PAIRS_MAX = 2 ** 24;
@@ -35,11 +35,11 @@ function* byAffinity(names: readonly string[], members: readonly string[]): Gene
   const pairs = names.length * members.length;
   invariant(pairs <= PAIRS_MAX, 'the number of names times the number of members must not exceed 2^24');
   const ranked = new Float64Array(pairs);
-  const seeds = members.map((member) => hash(member, FNV_BASIS));
+  const seeds = members.map(toSeed);
   for (const [n, name] of names.entries()) {
     for (const [m, seed] of seeds.entries()) {
       const pair = n * members.length + m;
-      ranked[pair] = (mixed(hash(name, seed)) >>> 3) * PAIRS_MAX + pair;
+      ranked[pair] = (hash32(name, seed) >>> 3) * PAIRS_MAX + pair;
     }
   }
   ranked.sort();
@@ -49,17 +49,9 @@ function* byAffinity(names: readonly string[], members: readonly string[]): Gene
 const FNV_BASIS = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
-/** FNV-1a over UTF-16 code units. */
-function hash(text: string, basis: number): number {
-  let sum = basis;
-  for (let at = 0; at < text.length; at += 1) sum = Math.imul(sum ^ text.charCodeAt(at), FNV_PRIME);
-  return sum;
-}
-
-/** The MurmurHash3 finalizer. */
-function mixed(sum: number): number {
-  let bits = sum;
-  bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);
-  bits = Math.imul(bits ^ (bits >>> 13), 0xc2b2ae35);
-  return bits ^ (bits >>> 16);
+/** Returns the seed with which `hash32` continues the FNV-1a hash of a member's name. */
+function toSeed(member: string): number {
+  let sum = FNV_BASIS;
+  for (let at = 0; at < member.length; at += 1) sum = Math.imul(sum ^ member.charCodeAt(at), FNV_PRIME);
+  return sum ^ FNV_BASIS;
 }

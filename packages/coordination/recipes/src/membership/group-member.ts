@@ -2,7 +2,7 @@ import type { Coordination } from '@reeve/client';
 import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
-import { PersistentEphemeral, type PersistentEphemeralEvent } from './persistent-ephemeral.ts';
+import { PersistentEphemeral } from './persistent-ephemeral.ts';
 
 /**
  * `joining`: the znode is being created or recreated. `joined`: the member is in the group. `lost`: the session ended,
@@ -39,7 +39,6 @@ export interface MemberOptions {
 export class GroupMember {
   readonly path: string;
   readonly events: RecipeEvents<MemberEvent>;
-  readonly #hub: EventHub<MemberEvent>;
   readonly #znode: PersistentEphemeral;
 
   constructor(client: Coordination, options: MemberOptions) {
@@ -47,9 +46,10 @@ export class GroupMember {
     const { group, name, data } = options;
     this.path = `${group}/${name}`;
     this.#znode = new PersistentEphemeral(client, { path: this.path, data });
-    this.#hub = new EventHub(this.path);
-    this.events = this.#hub;
-    this.#znode.events.subscribe((event) => this.#onEvent(event));
+    this.events = EventHub.map(
+      this.#znode.events,
+      (event): MemberEvent => (event.kind === 'created' ? { kind: 'joined' } : event),
+    );
   }
 
   get state(): MemberState {
@@ -76,14 +76,8 @@ export class GroupMember {
    * Leaves the group. Takes at most two seconds. While disconnected it returns at once, and the znode is deleted on
    * reconnect or session expiry. Idempotent.
    */
-  async stop(): Promise<void> {
-    this.#hub.end();
-    await this.#znode.stop();
-  }
-
-  #onEvent(event: PersistentEphemeralEvent): void {
-    this.#hub.emit(event.kind === 'created' ? { kind: 'joined' } : event);
-    if (event.kind === 'lost') this.#hub.end();
+  stop(): Promise<void> {
+    return this.#znode.stop();
   }
 }
 

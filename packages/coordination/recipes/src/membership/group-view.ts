@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import { type ChildrenEvent, ChildrenMirror } from '../mirrors/children-mirror.ts';
-import { MIRROR_EVENTS_WAITING_MAX, type MirrorState, type MirrorStateEvent } from '../mirrors/mirror-events.ts';
+import type { MirrorState, MirrorStateEvent } from '../mirrors/mirror-events.ts';
 import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
@@ -29,17 +29,13 @@ export interface GroupViewOptions {
  */
 export class GroupView {
   readonly events: RecipeEvents<GroupEvent>;
-  readonly #hub: EventHub<GroupEvent>;
   readonly #mirror: ChildrenMirror<'kept'>;
   readonly #members = new Map<string, Buffer>();
 
   constructor(client: Coordination, options: GroupViewOptions) {
     requireKnownOptions(options, 'GroupView', { group: true });
-    const { group } = options;
-    this.#mirror = new ChildrenMirror(client, { path: group, data: 'kept' });
-    this.#hub = new EventHub(group, { waitingMax: MIRROR_EVENTS_WAITING_MAX });
-    this.events = this.#hub;
-    this.#mirror.events.subscribe((event) => this.#onEvent(event));
+    this.#mirror = new ChildrenMirror(client, { path: options.group, data: 'kept' });
+    this.events = EventHub.map(this.#mirror.events, (event) => this.#apply(event));
   }
 
   get state(): MirrorState {
@@ -57,15 +53,8 @@ export class GroupView {
   }
 
   /** Stops watching. Takes at most two seconds. Idempotent. */
-  async stop(): Promise<void> {
-    this.#hub.end();
-    await this.#mirror.stop();
-  }
-
-  #onEvent(event: ChildrenEvent<'kept'>): void {
-    const groupEvent = this.#apply(event);
-    if (groupEvent !== undefined) this.#hub.emit(groupEvent);
-    if (event.kind === 'lost') this.#hub.end();
+  stop(): Promise<void> {
+    return this.#mirror.stop();
   }
 
   #apply(event: ChildrenEvent<'kept'>): GroupEvent | undefined {

@@ -1,7 +1,7 @@
 import { codeOf, copyArgument, deferred, ignoreCodes, invariant } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
-import { disarm, retryCleanup } from '../recipe/cleanup.ts';
+import { deleteIfExists, disarm, retryCleanup } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
 import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
@@ -120,7 +120,7 @@ export class PersistentEphemeral {
 
   async #cleanUp(): Promise<void> {
     if (!this.#tried) return;
-    await retryCleanup(this.#client, this.path, () => this.#deleteOwnZnode()).catch(ignoreCodes('session_over'));
+    await retryCleanup(this.#client, this.path, () => this.#deleteOwnZnode());
   }
 
   async #deleteOwnZnode(): Promise<void> {
@@ -128,24 +128,19 @@ export class PersistentEphemeral {
     await disarm(this.#client, this.path, this.#changed);
     // Sync first: the create may have gone through another server.
     await this.#client.sync(this.path);
-    try {
-      // The znode may now belong to another session, or to a newer instance in this session.
-      const stat = await this.#client.exists(this.path);
-      const isOwn = stat?.ephemeralOwner === this.#client.sessionId && stat.czxid === (this.#czxid ?? stat.czxid);
-      if (isOwn) await this.#client.delete(this.path);
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-    }
+    // The znode may now belong to another session, or to a newer instance in this session.
+    const stat = await this.#client.exists(this.path);
+    const isOwn = stat?.ephemeralOwner === this.#client.sessionId && stat.czxid === (this.#czxid ?? stat.czxid);
+    if (isOwn) await deleteIfExists(this.#client, this.path);
   }
 
   #create(wanted?: AbortSignal): Promise<void> {
     this.#state = 'creating';
-    this.#creating = this.#enter(wanted === undefined ? [] : [wanted]);
+    this.#creating = this.#enter(toAbortSignal({ signal: wanted }, this.#ended.signal));
     return this.#creating;
   }
 
-  async #enter(wanted: readonly AbortSignal[]): Promise<void> {
-    const abortSignal = anySignal(this.#ended.signal, ...wanted);
+  async #enter(abortSignal: AbortSignal): Promise<void> {
     let takeoverTimeout: AbortSignal | undefined;
     try {
       while ((await this.#retrying(() => this.#claim(), abortSignal)) === 'taken') {
@@ -166,26 +161,15 @@ export class PersistentEphemeral {
     const data = this.#data;
     this.#tried = true;
     this.#czxid = undefined;
-    try {
-      await createUnder(this.#client, this.path, { data, mode: 'ephemeral' });
-    } catch (error) {
-      if (codeOf(error) !== 'node_exists') throw error;
-      const stat = await this.#client.exists(this.path);
-      if (stat?.ephemeralOwner !== this.#client.sessionId) return 'taken';
-      return this.#adopt(data);
-    }
-    return 'ours';
-  }
-
-  /** Takes over a znode of this session. A stopped instance may be deleting it concurrently. */
-  async #adopt(data: Uint8Array): Promise<'ours' | 'taken'> {
-    try {
-      await this.#client.setData(this.path, data);
-      return 'ours';
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      return 'taken';
-    }
+    const created = await createUnder(this.#client, this.path, { data, mode: 'ephemeral' }).catch(
+      ignoreCodes('node_exists'),
+    );
+    if (created !== undefined) return 'ours';
+    const stat = await this.#client.exists(this.path);
+    if (stat?.ephemeralOwner !== this.#client.sessionId) return 'taken';
+    // Take over the znode of this session. A stopped instance may be deleting it concurrently.
+    const adopted = await this.#client.setData(this.path, data).catch(ignoreCodes('no_node'));
+    return adopted === undefined ? 'taken' : 'ours';
   }
 
   /** Resolves when the znode changes or is deleted, or when `signal` is aborted. */
@@ -228,16 +212,8 @@ export class PersistentEphemeral {
 
   readonly #changed = (): void => {
     // Failures are reported through `lost`. A create in progress checks the znode itself.
-    if (this.#state === 'present') this.#recheck().catch(() => undefined);
+    if (this.#state === 'present') this.#maintain(this.#ended.signal).catch((error) => this.#lose(error));
   };
-
-  async #recheck(): Promise<void> {
-    try {
-      await this.#maintain(this.#ended.signal);
-    } catch (error) {
-      if (!this.#ended.signal.aborted) this.#lose(error);
-    }
-  }
 
   #sessionChanged({ to }: SessionChange): void {
     if (isFinal(to)) this.#lose(recipeError('session_over', this.path));

@@ -201,9 +201,8 @@ export class WorkPartitioner {
       this.#acquiring.delete(name);
       if (this.#state !== 'sharing') return;
       const code = codeOf(error);
-      if (code === 'session_over') this.#lose(error);
       // Cancelled, or lost while disconnected. The next rebalance retries if the name is still assigned here.
-      else if (code === 'stopped' || code === 'lost') this.#scheduleRebalance(RETRY_MS);
+      if (code === 'stopped' || code === 'lost') this.#scheduleRebalance(RETRY_MS);
       else this.#lose(error);
     });
   }

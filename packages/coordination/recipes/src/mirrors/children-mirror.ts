@@ -4,14 +4,7 @@ import { requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { MirrorCore } from './mirror-core.ts';
-import {
-  type DataChoice,
-  MIRROR_EVENTS_WAITING_MAX,
-  type MirrorEvent,
-  type MirrorState,
-  type MirrorStateEvent,
-  type Shown,
-} from './mirror-events.ts';
+import type { DataChoice, MirrorEvent, MirrorState, MirrorStateEvent, Shown } from './mirror-events.ts';
 import { join } from './path-set.ts';
 
 /** Options of `ChildrenMirror`. */
@@ -48,17 +41,14 @@ export type ChildrenEvent<D extends DataChoice = DataChoice> =
 export class ChildrenMirror<D extends DataChoice = 'ignored'> {
   readonly path: string;
   readonly events: RecipeEvents<ChildrenEvent<D>>;
-  readonly #hub: EventHub<ChildrenEvent>;
   readonly #core: MirrorCore;
 
   constructor(client: Coordination, options: ChildrenMirrorOptions<D>) {
     requireKnownOptions(options, 'ChildrenMirror', { path: true, data: true });
     const { path, data } = options;
     this.path = path;
-    this.#hub = new EventHub(path, { waitingMax: MIRROR_EVENTS_WAITING_MAX });
-    this.events = this.#hub as RecipeEvents<ChildrenEvent<D>>;
     this.#core = new MirrorCore(client, { root: path, depth: 1, data: data ?? 'ignored' });
-    this.#core.hub.subscribe((event) => this.#onEvent(event));
+    this.events = EventHub.map(this.#core.hub, (event) => toChildEvent(event, path) as ChildrenEvent<D> | undefined);
   }
 
   get state(): MirrorState {
@@ -81,20 +71,15 @@ export class ChildrenMirror<D extends DataChoice = 'ignored'> {
   }
 
   /** Stops watching. Takes at most two seconds. Idempotent. */
-  async stop(): Promise<void> {
-    this.#hub.end();
-    await this.#core.stop();
-  }
-
-  #onEvent(event: MirrorEvent): void {
-    // Events about the parent itself are dropped.
-    if (!('path' in event)) this.#hub.emit(event);
-    else if (event.path !== this.path) this.#hub.emit(toChildEvent(event));
-    if (event.kind === 'lost') this.#hub.end();
+  stop(): Promise<void> {
+    return this.#core.stop();
   }
 }
 
-function toChildEvent(event: Exclude<MirrorEvent, MirrorStateEvent>): ChildrenEvent {
+function toChildEvent(event: MirrorEvent, parent: string): ChildrenEvent | undefined {
+  if (!('path' in event)) return event;
+  // Events about the parent itself are dropped.
+  if (event.path === parent) return undefined;
   const name = event.path.slice(event.path.lastIndexOf('/') + 1);
   switch (event.kind) {
     case 'created':

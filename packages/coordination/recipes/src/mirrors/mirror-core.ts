@@ -4,9 +4,12 @@ import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub } from '../recipe/recipe-events.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { DataFollower } from './data-follower.ts';
-import { type DataChoice, MIRROR_EVENTS_WAITING_MAX, type MirrorEvent, type MirrorState } from './mirror-events.ts';
+import type { DataChoice, MirrorEvent, MirrorState } from './mirror-events.ts';
 import { type PathEvent, PathFollower, type Subtree } from './path-follower.ts';
 import type { PathSet } from './path-set.ts';
+
+/** Maximum number of buffered events per iterator. Large because the initial listing is emitted at once. */
+const MIRROR_EVENTS_WAITING_MAX = 65_536;
 
 export interface MirrorCoreOptions extends Subtree {
   readonly data: DataChoice;

@@ -33,6 +33,3 @@ export type MirrorEvent<D extends DataChoice = DataChoice> =
     }
   | { readonly kind: 'deleted'; readonly path: string; readonly before: Shown<D> }
   | MirrorStateEvent;
-
-/** Maximum number of buffered events per iterator. Large because the initial listing is emitted at once. */
-export const MIRROR_EVENTS_WAITING_MAX = 65_536;

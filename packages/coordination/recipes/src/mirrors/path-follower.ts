@@ -1,4 +1,4 @@
-import { codeOf, invariant } from '@reeve/base';
+import { codeOf, invariant, walkLimited } from '@reeve/base';
 import type { Coordination, SessionChange, Watch, WatchedEvent } from '@reeve/client';
 import { waitForCleanup } from '../recipe/cleanup.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
@@ -135,30 +135,20 @@ export class PathFollower {
   }
 
   /** Lists the whole tree with bounded concurrency. */
-  async #walk(listing: number): Promise<void> {
-    const pending = [{ path: this.#subtree.root, level: 0 }];
-    const running = new Set<Promise<void>>();
-    while (pending.length > 0 || running.size > 0) {
-      if (listing !== this.#listing) return;
-      const next = running.size < CONCURRENT_LISTS_MAX ? pending.pop() : undefined;
-      if (next === undefined) {
-        await Promise.race(running);
-        continue;
-      }
-      const one = this.#listOne(next, pending).finally(() => running.delete(one));
-      // `Promise.race` observes only the first failure. Avoid unhandled rejections from the others.
-      one.catch(() => undefined);
-      running.add(one);
-    }
+  #walk(listing: number): Promise<void> {
+    return walkLimited([this.#subtree.root], CONCURRENT_LISTS_MAX, async (path) =>
+      listing === this.#listing ? this.#listOne(path) : [],
+    );
   }
 
-  async #listOne({ path, level }: Level, pending: Level[]): Promise<void> {
+  /** Lists a path, and returns the children that must be listed too. */
+  async #listOne(path: string): Promise<readonly string[]> {
     const names = await this.#listChildren(path);
-    if (this.ended.aborted) return;
-    if (names === undefined) return this.#removed(path);
-    this.#reconcile(path, names);
-    const below = level + 1;
-    if (below < this.#subtree.depth) for (const name of names) pending.push({ path: join(path, name), level: below });
+    if (this.ended.aborted) return [];
+    if (names === undefined) this.#removed(path);
+    else this.#reconcile(path, names);
+    const childLevel = levels(path) - this.#rootLevels + 1;
+    return childLevel < this.#subtree.depth ? (names ?? []).map((name) => join(path, name)) : [];
   }
 
   /** Returns the children of a path, or `undefined` if it does not exist. */
@@ -207,11 +197,6 @@ export class PathFollower {
   #retrying<T>(step: () => Promise<T>): Promise<T> {
     return retrying({ client: this.#client, path: this.#subtree.root, stopped: this.ended }, step);
   }
-}
-
-interface Level {
-  readonly path: string;
-  readonly level: number;
 }
 
 /** The number of segments in a path: 0 for the root. */

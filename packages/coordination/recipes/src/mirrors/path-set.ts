@@ -39,12 +39,10 @@ export class PathSet {
       return isNew;
     }
     const slash = path.lastIndexOf('/');
-    const parent = parentOf(path, slash);
+    const names = this.#children.getOrInsertComputed(parentOf(path, slash), () => new Set());
     const name = path.slice(slash + 1);
-    const names = this.#children.get(parent);
-    if (names === undefined) this.#children.set(parent, new Set([name]));
-    else if (names.has(name)) return false;
-    else names.add(name);
+    if (names.has(name)) return false;
+    names.add(name);
     this.#size += 1;
     return true;
   }

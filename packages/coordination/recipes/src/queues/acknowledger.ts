@@ -9,9 +9,6 @@ import { unwrapData } from './read-results.ts';
 /** Maximum items per transaction. */
 const ENDED_MAX = 128;
 
-/** Acknowledgements are retried until the session ends, even after the queue is stopped. */
-const NEVER_ABORTED = new AbortController().signal;
-
 interface AckRequest {
   readonly item: QueueItem;
   readonly ackKind: AckKind;
@@ -41,7 +38,8 @@ export class Acknowledger {
   async #work(pending: Pending<AckRequest, AckResult>[]): Promise<void> {
     const batch = pending.splice(0, ENDED_MAX);
     try {
-      await retrying({ client: this.#client, path: this.#path, stopped: NEVER_ABORTED }, () => this.#try(batch));
+      // Acknowledgements are retried until the session ends, even after the queue is stopped.
+      await retrying({ client: this.#client, path: this.#path }, () => this.#try(batch));
     } catch (error) {
       for (const { request, reject } of batch) reject(request.unanswered ? this.#inDoubt(request, error) : error);
     }

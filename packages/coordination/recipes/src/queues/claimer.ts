@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import { ClientError, type Coordination, readMany, type TransactionPart, type TransactionResult } from '@reeve/client';
+import { deleteIfExists, retryCleanup } from '../recipe/cleanup.ts';
 import { retrying } from '../recipe/retrying.ts';
-import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
+import { countFitting } from '../shared/batcher.ts';
 import type { TakenItem } from './queue-item.ts';
 import { parsePriority, type QueueLayout } from './queue-layout.ts';
 import { unwrapData } from './read-results.ts';
@@ -88,7 +89,9 @@ export class Claimer {
 
   /** Claims as many of the items as fit in one transaction, in order. `read` must have loaded them. */
   async claim(names: readonly string[]): Promise<Claimed> {
-    const entries = this.#selectBatch(names);
+    const loaded = names.map((name) => this.#cache.get(name) as Entry);
+    const sizes = loaded.map(({ data }) => data.length);
+    const entries = loaded.slice(0, countFitting(sizes, CLAIM_BYTES_MAX));
     const mark = Buffer.from(`${this.#consumer} ${randomUUID()}`);
     const claimed = await this.#write(entries, mark);
     for (const { name } of entries) this.#cache.delete(name);
@@ -124,18 +127,6 @@ export class Claimer {
       bytes += data.length;
       if (bytes > CACHE_BYTES_MAX) this.#cache.delete(name);
     }
-  }
-
-  #selectBatch(names: readonly string[]): readonly Entry[] {
-    const entries: Entry[] = [];
-    let bytes = 0;
-    for (const name of names) {
-      const entry = this.#cache.get(name) as Entry;
-      bytes += entry.data.length;
-      if (entries.length > 0 && bytes > CLAIM_BYTES_MAX) break;
-      entries.push(entry);
-    }
-    return entries;
   }
 
   async #write(entries: readonly Entry[], mark: Buffer): Promise<Claimed> {
@@ -204,17 +195,12 @@ export class Claimer {
     const path = this.#mark(name);
     // Sync first: the claim may have gone through another server.
     await this.#client.sync(path);
-    try {
-      const { data } = await this.#client.getData(path);
-      return data?.equals(mark) === true;
-    } catch (error) {
-      if (codeOf(error) === 'no_node') return false;
-      throw error;
-    }
+    const znode = await this.#client.getData(path).catch(ignoreCodes('no_node'));
+    return znode?.data?.equals(mark) === true;
   }
 
   async #abandon(entries: readonly Entry[], mark: Buffer): Promise<void> {
-    await withdraw(this.#client, this.#layout.path, async () => {
+    await retryCleanup(this.#client, this.#layout.path, async () => {
       for (const entry of entries) {
         if (!(await this.#checkOwnership(entry, mark))) continue;
         await deleteIfExists(this.#client, this.#mark(entry.name));

@@ -4,8 +4,8 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
-import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
-import { type SessionEnd, sessionEnd } from '../shared/session-end.ts';
+import { duringSession, type WaitOptions } from '../recipe/waiting.ts';
+import { Batcher } from '../shared/batcher.ts';
 import { Claimer } from './claimer.ts';
 import { moveDue } from './delayed-items.ts';
 import { Listing, nextSpread } from './listing.ts';
@@ -18,12 +18,8 @@ const CLAIM_MAX = 64;
 /** Number of items to prefetch for consumers that take one at a time. */
 const PREFETCH_COUNT = 15;
 
-interface PendingTake {
-  /** `once`: fail if the first attempt finds no item. */
-  readonly mode: 'once' | 'waits';
-  take(item: TakenItem): void;
-  reject(error: unknown): void;
-}
+/** `once`: fail if the first attempt finds no item. */
+type TakeMode = 'once' | 'waits';
 
 export interface ConsumerOptions {
   readonly layout: QueueLayout;
@@ -44,14 +40,10 @@ export class Consumer {
   readonly #stopped: AbortSignal;
   readonly #claimer: Claimer;
   readonly #waiters: WaiterQueue;
-  readonly #pendingTakes: PendingTake[] = [];
+  readonly #takes: Batcher<TakeMode, TakenItem>;
   #listing: Listing | undefined;
   #spread = 1;
   #dueTimer: NodeJS.Timeout | undefined;
-  #working: Promise<void> | undefined;
-  #end: SessionEnd | undefined;
-  #notified = false;
-  #wake: () => void = () => undefined;
 
   constructor(client: Coordination, options: ConsumerOptions, stopped: AbortSignal) {
     const { layout, consumer } = options;
@@ -63,8 +55,8 @@ export class Consumer {
       parent: layout.takers,
       data: Buffer.from(consumer),
       lists: [layout.entries, layout.taken, layout.delayed],
-      notify: () => this.#notify(),
     });
+    this.#takes = new Batcher(layout.path, () => this.#work(), this.#waiters.notify);
   }
 
   /** Waits for an item. */
@@ -72,62 +64,29 @@ export class Consumer {
     if (this.#stopped.aborted) return Promise.reject(this.#stopped.reason);
     const mode = timeoutMs === 0 ? 'once' : 'waits';
     if (mode === 'once' && this.#client.state !== 'connected') return Promise.reject(this.#timeoutError());
-    let pendingTake: PendingTake | undefined;
-    const taken = new Promise<TakenItem>((resolve, reject) => {
-      pendingTake = { mode, take: resolve, reject };
-      this.#pendingTakes.push(pendingTake);
-    });
-    this.#begin();
-    if (signal === undefined && (timeoutMs === undefined || mode === 'once')) return taken;
-    const abortSignal = toAbortSignal({ signal, timeoutMs: mode === 'once' ? undefined : timeoutMs });
-    const forget = () => this.#forget(pendingTake as PendingTake);
-    abortSignal.addEventListener('abort', forget, { once: true });
-    if (abortSignal.aborted) forget();
-    return raceWithAbort(abortSignal, this.#options.layout.path, taken).finally(() =>
-      abortSignal.removeEventListener('abort', forget),
-    );
+    this.#waiters.notify();
+    return this.#takes.request(mode, { signal, timeoutMs: mode === 'once' ? undefined : timeoutMs });
   }
 
   /** Fails pending calls and cleans up. Call it after `stopped` has been aborted. */
   async stop(): Promise<void> {
-    this.#rejectAll(this.#stopped.reason);
-    this.#end?.abort(this.#stopped.reason as RecipeError);
-    await this.#working;
-  }
-
-  #forget(pendingTake: PendingTake): void {
-    const at = this.#pendingTakes.indexOf(pendingTake);
-    if (at !== -1) this.#pendingTakes.splice(at, 1);
-    this.#notify();
-  }
-
-  #begin(): void {
-    this.#notify();
-    this.#working ??= this.#work().finally(() => {
-      this.#working = undefined;
-      if (this.#pendingTakes.length > 0) this.#begin();
-    });
+    this.#takes.end(this.#stopped.reason);
+    await this.#takes.idle();
   }
 
   async #work(): Promise<void> {
-    const end = sessionEnd(this.#client, this.#options.layout.path);
-    const wanted = end.signal;
-    this.#end = end;
-    if (this.#stopped.aborted) end.abort(this.#stopped.reason as RecipeError);
-    wanted.addEventListener('abort', () => this.#notify(), { once: true });
+    const context = { client: this.#client, path: this.#options.layout.path, stopped: this.#stopped };
     const unsubscribe = this.#client.onSession(({ to }) => {
       if (to === 'suspended') this.#rejectNonBlocking();
     });
     try {
-      await Promise.resolve();
-      while (this.#pendingTakes.length > 0) {
-        if (wanted.aborted) throw wanted.reason;
-        await this.#step(wanted);
-      }
+      await duringSession(context, async (wanted) => {
+        wanted.addEventListener('abort', this.#waiters.notify, { once: true });
+        while (this.#takes.pending.length > 0) await this.#step(wanted);
+      });
     } catch (error) {
-      this.#rejectAll(error);
+      for (const { reject } of this.#takes.pending.splice(0)) reject(error);
     } finally {
-      end.dispose();
       unsubscribe();
       clearTimeout(this.#dueTimer);
       // If cleanup fails, the znode disappears with the session.
@@ -136,22 +95,23 @@ export class Consumer {
   }
 
   async #step(wanted: AbortSignal): Promise<void> {
-    const shouldTry = this.#waiters.phase !== 'behind' || this.#pendingTakes.some(({ mode }) => mode === 'once');
+    wanted.throwIfAborted();
+    const shouldTry = this.#waiters.phase !== 'behind' || this.#takes.pending.some(({ request }) => request === 'once');
     if (shouldTry) {
-      this.#notified = false;
+      this.#waiters.reset();
       if ((await this.#takeSome()) === 'some') return;
     }
     this.#rejectNonBlocking();
-    if (this.#pendingTakes.length === 0) return;
+    if (this.#takes.pending.length === 0) return;
     if (this.#waiters.phase === 'away') await this.#waiters.enter(wanted);
-    else await this.#untilNotified();
+    else await this.#waiters.untilNotified();
   }
 
   async #takeSome(): Promise<'some' | 'none'> {
     for (;;) {
       const isFresh = this.#listing?.isUsable(performance.now()) !== true;
       const listing = isFresh ? await this.#list() : (this.#listing as Listing);
-      const wanted = Math.min(CLAIM_MAX, this.#pendingTakes.length);
+      const wanted = Math.min(CLAIM_MAX, this.#takes.pending.length);
       if (wanted === 0) return 'some';
       const names = listing.next(wanted, { spread: this.#spread, random: Math.random });
       if (names.length === 0) {
@@ -163,7 +123,7 @@ export class Consumer {
       const { loaded, gone } = await this.#claimer.read({
         wanted: names,
         ahead: listing.ahead(PREFETCH_COUNT),
-        trust: this.#trust,
+        trust: this.#spread > 1 ? 'little' : 'much',
       });
       listing.drop(gone);
       if (loaded.length > 0 && (await this.#claim(listing, loaded)) === 'taken') return 'some';
@@ -183,14 +143,10 @@ export class Consumer {
     return claimed.kind;
   }
 
-  get #trust(): 'much' | 'little' {
-    return this.#spread > 1 ? 'little' : 'much';
-  }
-
   #deliver(item: TakenItem): void {
-    const pendingTake = this.#pendingTakes.shift();
+    const pendingTake = this.#takes.pending.shift();
     if (pendingTake === undefined) this.#options.onSurplus(item);
-    else pendingTake.take(item);
+    else pendingTake.resolve(item);
   }
 
   /** Lists the available items, after moving the delayed items that are due. */
@@ -216,37 +172,19 @@ export class Consumer {
     clearTimeout(this.#dueTimer);
     if (dueMs === undefined) return;
     const leftMs = Math.max(1, dueMs - this.#options.clock.now());
-    this.#dueTimer = setTimeout(() => this.#notify(), leftMs);
-  }
-
-  #notify(): void {
-    this.#notified = true;
-    this.#wake();
-  }
-
-  async #untilNotified(): Promise<void> {
-    while (!this.#notified) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    this.#notified = false;
+    this.#dueTimer = setTimeout(this.#waiters.notify, leftMs);
   }
 
   /** Fails the `timeoutMs: 0` calls, after an empty listing or a disconnect. */
   #rejectNonBlocking(): void {
-    for (const pendingTake of this.#pendingTakes.filter(({ mode }) => mode === 'once')) {
-      this.#pendingTakes.splice(this.#pendingTakes.indexOf(pendingTake), 1);
+    for (const pendingTake of this.#takes.pending.filter(({ request }) => request === 'once')) {
+      this.#takes.pending.splice(this.#takes.pending.indexOf(pendingTake), 1);
       pendingTake.reject(this.#timeoutError());
     }
   }
 
   #timeoutError(): RecipeError {
     return recipeError('deadline_exceeded', this.#options.layout.path);
-  }
-
-  #rejectAll(error: unknown): void {
-    for (const pendingTake of this.#pendingTakes.splice(0)) pendingTake.reject(error);
   }
 }
 

@@ -1,11 +1,10 @@
 import type { Clock } from '@reeve/base';
 import { type Coordination, MULTI_BYTES_TARGET, type TransactionPart } from '@reeve/client';
-import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
-import { retrying } from '../recipe/retrying.ts';
-import type { WaitOptions } from '../recipe/waiting.ts';
-import { Batcher, type Pending } from '../shared/batcher.ts';
+import { recipeError } from '../recipe/recipe-error.ts';
+import { type Retrying, retrying } from '../recipe/retrying.ts';
+import { duringSession, type WaitOptions } from '../recipe/waiting.ts';
+import { Batcher, countFitting, type Pending } from '../shared/batcher.ts';
 import { failedAt, OnceWriter } from '../shared/once-writer.ts';
-import { type SessionEnd, sessionEnd } from '../shared/session-end.ts';
 import { delayedPrefix, entryPrefix, type QueueLayout } from './queue-layout.ts';
 import { unwrapData } from './read-results.ts';
 import { WaiterQueue } from './waiter-queue.ts';
@@ -32,30 +31,23 @@ export interface ProducerOptions {
 
 /** Enqueues items exactly once, batching concurrent puts into transactions. */
 export class Producer {
-  readonly #client: Coordination;
   readonly #options: ProducerOptions;
-  readonly #stopped: AbortSignal;
+  readonly #context: Required<Retrying>;
   readonly #writer: OnceWriter;
   readonly #pending: Batcher<PutRequest, void>;
   readonly #waiters: WaiterQueue;
-  #end: SessionEnd | undefined;
-  #notified = false;
-  #wake: () => void = () => undefined;
 
   constructor(client: Coordination, options: ProducerOptions, stopped: AbortSignal) {
     const { layout, producer } = options;
-    this.#client = client;
     this.#options = options;
-    this.#stopped = stopped;
+    this.#context = { client, path: layout.path, stopped };
     this.#writer = new OnceWriter(client, layout.marks);
-    const notify = () => this.#notify();
-    this.#pending = new Batcher(layout.path, (pending) => this.#work(pending), notify);
     this.#waiters = new WaiterQueue(client, {
       parent: layout.putters,
       data: Buffer.from(producer),
       lists: [layout.delayed, layout.entries],
-      notify,
     });
+    this.#pending = new Batcher(layout.path, (pending) => this.#work(pending), this.#waiters.notify);
   }
 
   put(request: PutRequest, options: WaitOptions): Promise<void> {
@@ -64,9 +56,7 @@ export class Producer {
 
   /** Fails pending puts and cleans up. Call it after `stopped` has been aborted. */
   async stop(): Promise<void> {
-    const reason = this.#stopped.reason as RecipeError;
-    this.#pending.end(reason);
-    this.#end?.abort(reason);
+    this.#pending.end(this.#context.stopped.reason);
     await this.#writer.stop();
     await this.#waiters.leave();
   }
@@ -90,7 +80,8 @@ export class Producer {
   }
 
   async #write(pending: Pending<PutRequest, void>[], { freeSlots, parts }: Capacity): Promise<'written' | 'conflict'> {
-    const batch = pending.splice(0, batchSize(pending, freeSlots));
+    const sizes = pending.slice(0, Math.min(PUT_MAX, freeSlots)).map(({ request }) => request.data.length);
+    const batch = pending.splice(0, countFitting(sizes, MULTI_BYTES_TARGET));
     try {
       await this.#writer.write([...parts, ...batch.map(({ request }) => this.#part(request))]);
       for (const { resolve } of batch) resolve();
@@ -115,31 +106,25 @@ export class Producer {
 
   /** For a bounded queue, waits until there is capacity or no put is pending. */
   async #awaitCapacity(pending: readonly unknown[]): Promise<Capacity | 'full'> {
-    if (this.#options.limit === undefined) return { freeSlots: PUT_MAX, parts: [] };
-    const capacity = await this.#count(this.#options.limit);
+    const { limit, whenFull } = this.#options;
+    if (limit === undefined) return { freeSlots: PUT_MAX, parts: [] };
+    const capacity = await this.#count(limit);
     if (capacity.freeSlots > 0) return capacity;
-    if (this.#options.whenFull === 'refuse') return 'full';
-    return this.#waitForFreeSlots(pending, this.#options.limit);
+    if (whenFull === 'refuse') return 'full';
+    const waited = duringSession(this.#context, (wanted) => this.#waitForFreeSlots(pending, limit, wanted));
+    return waited.finally(() => this.#waiters.leave());
   }
 
-  async #waitForFreeSlots(pending: readonly unknown[], limit: number): Promise<Capacity> {
-    const end = sessionEnd(this.#client, this.#options.layout.path);
-    this.#end = end;
-    if (this.#stopped.aborted) end.abort(this.#stopped.reason as RecipeError);
-    end.signal.addEventListener('abort', () => this.#notify(), { once: true });
-    try {
-      for (;;) {
-        if (end.signal.aborted) throw end.signal.reason;
-        this.#notified = false;
-        if (this.#waiters.phase === 'first') await this.#retrying(() => this.#waiters.readLists());
-        const capacity = this.#waiters.phase === 'first' ? await this.#count(limit) : FULL;
-        if (capacity.freeSlots > 0 || pending.length === 0) return capacity;
-        if (this.#waiters.phase === 'away') await this.#waiters.enter(end.signal);
-        else await this.#untilNotified();
-      }
-    } finally {
-      end.dispose();
-      await this.#waiters.leave();
+  async #waitForFreeSlots(pending: readonly unknown[], limit: number, wanted: AbortSignal): Promise<Capacity> {
+    wanted.addEventListener('abort', this.#waiters.notify, { once: true });
+    for (;;) {
+      wanted.throwIfAborted();
+      this.#waiters.reset();
+      if (this.#waiters.phase === 'first') await retrying(this.#context, () => this.#waiters.readLists());
+      const capacity = this.#waiters.phase === 'first' ? await this.#count(limit) : FULL;
+      if (capacity.freeSlots > 0 || pending.length === 0) return capacity;
+      if (this.#waiters.phase === 'away') await this.#waiters.enter(wanted);
+      else await this.#waiters.untilNotified();
     }
   }
 
@@ -150,29 +135,12 @@ export class Producer {
   async #count(limit: number): Promise<Capacity> {
     const { delayed, entries } = this.#options.layout;
     const paths = [delayed, entries];
-    const reads = await this.#retrying(() =>
-      this.#client.multiRead(paths.map((path) => ({ op: 'getData', path }) as const)),
+    const reads = await retrying(this.#context, () =>
+      this.#context.client.multiRead(paths.map((path) => ({ op: 'getData', path }) as const)),
     );
     const [later, now] = paths.map((path, at) => unwrapData(reads[at], path)?.stat);
     const freeSlots = limit - (later?.numChildren ?? 0) - (now?.numChildren ?? 0);
     return { freeSlots, parts: [{ op: 'setData', path: entries, data: null, version: now?.version ?? 0 }] };
-  }
-
-  #notify(): void {
-    this.#notified = true;
-    this.#wake();
-  }
-
-  async #untilNotified(): Promise<void> {
-    while (!this.#notified) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-  }
-
-  #retrying<T>(step: () => Promise<T>): Promise<T> {
-    return retrying({ client: this.#client, path: this.#options.layout.path, stopped: this.#stopped }, step);
   }
 }
 
@@ -183,15 +151,3 @@ interface Capacity {
 }
 
 const FULL: Capacity = { freeSlots: 0, parts: [] };
-
-/** Returns how many pending puts fit in one transaction: at least one. */
-function batchSize(pending: readonly Pending<PutRequest, void>[], freeSlots: number): number {
-  let bytes = 0;
-  let count = 0;
-  for (const { request } of pending.slice(0, Math.min(PUT_MAX, freeSlots))) {
-    bytes += request.data.length;
-    if (count > 0 && bytes > MULTI_BYTES_TARGET) break;
-    count += 1;
-  }
-  return count;
-}

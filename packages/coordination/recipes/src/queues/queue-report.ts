@@ -1,6 +1,7 @@
+import { chunk } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { parseDelay, parsePriority, type QueueLayout } from './queue-layout.ts';
-import { unwrapChildren, unwrapData } from './read-results.ts';
+import { listEach, unwrapData } from './read-results.ts';
 
 /** Maximum number of items described concurrently. */
 const DESCRIBE_BATCH_SIZE = 15;
@@ -57,8 +58,7 @@ export async function listItems(client: Coordination, layout: QueueLayout, count
   const isTaken = new Set(taken);
   const names = [...entries, ...delayed].slice(0, count);
   const views: QueueItemView[] = [];
-  for (let at = 0; at < names.length; at += DESCRIBE_BATCH_SIZE) {
-    const batch = names.slice(at, at + DESCRIBE_BATCH_SIZE);
+  for (const batch of chunk(names, DESCRIBE_BATCH_SIZE)) {
     const found = await Promise.all(batch.map((name) => describe(client, layout, { name, taken: isTaken.has(name) })));
     views.push(...found.filter((view) => view !== undefined));
   }
@@ -67,10 +67,7 @@ export async function listItems(client: Coordination, layout: QueueLayout, count
 
 async function readLists(client: Coordination, layout: QueueLayout) {
   const paths = [layout.entries, layout.taken, layout.delayed, layout.takers, layout.putters];
-  const found = await client.multiRead(paths.map((path) => ({ op: 'getChildren', path }) as const));
-  const [entries = [], taken = [], delayed = [], takers = [], putters = []] = paths.map((path, at) =>
-    unwrapChildren(found[at], path),
-  );
+  const [entries = [], taken = [], delayed = [], takers = [], putters = []] = await listEach(client, paths);
   return {
     entries: entries.filter((name) => parsePriority(name) !== undefined).sort(),
     taken,

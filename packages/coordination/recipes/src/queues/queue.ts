@@ -4,7 +4,7 @@ import type { SafetyOptions } from '../contenders/contender.ts';
 import { waitForCleanup } from '../recipe/cleanup.ts';
 import { ensurePath } from '../recipe/ensure-path.ts';
 import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
-import { retrying } from '../recipe/retrying.ts';
+import { retrying, retryOrAbort } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { Acknowledger } from './acknowledger.ts';
 import { Consumer, defaultConsumerName } from './consumer.ts';
@@ -154,7 +154,7 @@ export class Queue {
     if (this.#stopped.signal.aborted) return;
     this.#stopped.abort(recipeError('stopped', this.path));
     const given = [...this.#held].map((item) => this.#giveBack(item));
-    await Promise.all([this.#producer.stop(), this.#consumer.stop(), waitForCleanup(this.#client, settled(given))]);
+    await Promise.all([this.#producer.stop(), this.#consumer.stop(), waitForCleanup(this.#client, Promise.all(given))]);
     this.#held.stop();
   }
 
@@ -213,10 +213,6 @@ export class Queue {
 
   #reading<T>(options: WaitOptions, step: () => Promise<T>): Promise<T> {
     const stopped = toAbortSignal(options, this.#stopped.signal);
-    return raceWithAbort(stopped, this.path, retrying({ client: this.#client, path: this.path, stopped }, step));
+    return retryOrAbort({ client: this.#client, path: this.path, stopped }, step);
   }
-}
-
-async function settled(work: readonly Promise<void>[]): Promise<void> {
-  await Promise.allSettled(work);
 }

@@ -1,4 +1,4 @@
-import { ClientError, type ClientErrorCode, type ReadResult } from '@reeve/client';
+import { ClientError, type ClientErrorCode, type Coordination, type ReadResult } from '@reeve/client';
 
 /**
  * Unwraps a `getData` result of a multiRead. Returns `undefined` if the znode does not exist.
@@ -12,11 +12,13 @@ export function unwrapData(read: ReadResult | undefined, path: string) {
   return { data: read.data ?? Buffer.alloc(0), version: read.stat.version, stat: read.stat };
 }
 
-/** Unwraps a `getChildren` result of a multiRead. A missing znode has no children. @throws ClientError */
-export function unwrapChildren(read: ReadResult | undefined, path: string): readonly string[] {
-  if (read === undefined) return [];
-  if (!read.ok) return throwUnlessMissing(read.code, path) ?? [];
-  return 'children' in read ? read.children : [];
+/** Lists the children of znodes atomically. A missing znode has no children. @throws ClientError */
+export async function listEach(client: Coordination, paths: readonly string[]): Promise<(readonly string[])[]> {
+  const reads = await client.multiRead(paths.map((path) => ({ op: 'getChildren', path })));
+  return reads.map((read, at) => {
+    if (!read.ok) throwUnlessMissing(read.code, paths[at] as string);
+    return 'children' in read ? read.children : [];
+  });
 }
 
 function throwUnlessMissing(code: string, path: string): undefined {

@@ -1,9 +1,9 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, deferred } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { Contender, type ContenderEvent } from '../contenders/contender.ts';
+import { retryCleanup } from '../recipe/cleanup.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
-import { withdraw } from '../shared/withdraw.ts';
-import { unwrapChildren } from './read-results.ts';
+import { listEach } from './read-results.ts';
 
 export interface WaiterQueueOptions {
   /** The parent znode of the waiters. */
@@ -12,8 +12,6 @@ export interface WaiterQueueOptions {
   readonly data: Uint8Array;
   /** The znodes whose children the first waiter watches. */
   readonly lists: readonly string[];
-  /** Called when this waiter becomes first, when a list changes, or when the position is lost. */
-  readonly notify: () => void;
 }
 
 /**
@@ -26,6 +24,7 @@ export class WaiterQueue {
   readonly #watched = new Set<string>();
   #contender: Contender | undefined;
   #refused: unknown;
+  #notified = deferred();
 
   constructor(client: Coordination, options: WaiterQueueOptions) {
     this.#client = client;
@@ -40,17 +39,12 @@ export class WaiterQueue {
 
   /** Joins the waiters. @throws the same errors as `Contender.enter` */
   async enter(signal: AbortSignal): Promise<void> {
-    const { parent, data, notify } = this.#options;
-    const contender = new Contender(this.#client, {
-      path: parent,
-      name: 'wait-',
-      data,
-      ahead: (names, own) => names[own - 1],
-    });
+    const { parent, data } = this.#options;
+    const contender = new Contender(this.#client, { path: parent, name: 'wait-', data });
     this.#contender = contender;
     contender.events.subscribe((event) => {
       if (this.#contender === contender) this.#onContenderEvent(event);
-      notify();
+      this.notify();
     });
     try {
       await contender.enter(signal);
@@ -69,14 +63,27 @@ export class WaiterQueue {
   async readLists(): Promise<readonly (readonly string[])[]> {
     if (this.#refused !== undefined) throw this.#refused;
     const { lists } = this.#options;
-    if (this.phase !== 'first') return this.#read(lists);
-    const found = await Promise.all(
+    if (this.phase !== 'first') return listEach(this.#client, lists);
+    return Promise.all(
       lists.map((path) => {
         this.#watched.add(path);
-        return this.#client.getChildren(path, { watch: this.#changed });
+        return this.#client.getChildren(path, { watch: this.notify });
       }),
     );
-    return found;
+  }
+
+  /** Ends `untilNotified`. Also called when this waiter becomes first, when a list changes, or when the position is lost. */
+  readonly notify = (): void => this.#notified.resolve();
+
+  /** Forgets the notifications so far. Call it before checking what they announce. */
+  reset(): void {
+    this.#notified = deferred();
+  }
+
+  /** Waits for a notification since the last `reset`, and resets. */
+  async untilNotified(): Promise<void> {
+    await this.#notified.promise;
+    this.reset();
   }
 
   /** Leaves the waiters and removes the watches. Takes at most two seconds. */
@@ -86,20 +93,13 @@ export class WaiterQueue {
     await Promise.all([this.#unwatch(), contender?.leave()]);
   }
 
-  async #read(lists: readonly string[]): Promise<readonly (readonly string[])[]> {
-    const found = await this.#client.multiRead(lists.map((path) => ({ op: 'getChildren', path }) as const));
-    return lists.map((path, at) => unwrapChildren(found[at], path));
-  }
-
   async #unwatch(): Promise<void> {
     const watched = [...this.#watched];
     this.#watched.clear();
     await Promise.all(
-      watched.map((path) => withdraw(this.#client, path, () => this.#client.unwatch(path, this.#changed))),
+      watched.map((path) => retryCleanup(this.#client, path, () => this.#client.unwatch(path, this.notify))),
     );
   }
-
-  readonly #changed = (): void => this.#options.notify();
 
   #onContenderEvent(event: ContenderEvent): void {
     if (event.kind !== 'lost') return;

@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, WatchListener } from '@reeve/client';
 import { retrying } from './retrying.ts';
@@ -6,12 +6,9 @@ import { retrying } from './retrying.ts';
 /** How long `stop` waits for cleanup, in milliseconds. */
 const CLEANUP_MS_MAX = 2_000;
 
-/** Cleanup is retried until the session ends. */
-const NEVER_ABORTED = new AbortController().signal;
-
 /** Retries a cleanup step until it succeeds or the session ends. Waits for it only as long as `waitForCleanup` does. */
-export function retryCleanup(client: Coordination, path: string, step: () => Promise<void>): Promise<void> {
-  return waitForCleanup(client, retrying({ client, path, stopped: NEVER_ABORTED }, step));
+export function retryCleanup(client: Coordination, path: string, step: () => Promise<unknown>): Promise<void> {
+  return waitForCleanup(client, retrying({ client, path }, step).catch(ignoreCodes('session_over')));
 }
 
 /**
@@ -20,7 +17,7 @@ export function retryCleanup(client: Coordination, path: string, step: () => Pro
  *
  * @throws any error that the work throws during the wait
  */
-export function waitForCleanup(client: Coordination, work: Promise<void>): Promise<void> {
+export function waitForCleanup(client: Coordination, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {
     const finish = () => {
       clearTimeout(timer);
@@ -36,9 +33,9 @@ export function waitForCleanup(client: Coordination, work: Promise<void>): Promi
 
 /** Removes a one-shot watch. On servers without `removeWatches`, the watch stays until it fires. */
 export async function disarm(client: Coordination, path: string, listener: WatchListener): Promise<void> {
-  try {
-    await client.unwatch(path, listener);
-  } catch (error) {
-    if (codeOf(error) !== 'engine_unsupported') throw error;
-  }
+  await client.unwatch(path, listener).catch(ignoreCodes('engine_unsupported'));
+}
+
+export async function deleteIfExists(client: Coordination, path: string): Promise<void> {
+  await client.delete(path).catch(ignoreCodes('no_node'));
 }

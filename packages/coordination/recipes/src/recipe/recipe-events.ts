@@ -1,3 +1,4 @@
+import { EventReader, invariant } from '@reeve/base';
 import { recipeError } from './recipe-error.ts';
 
 /** Default for `waitingMax`. */
@@ -65,69 +66,30 @@ export class EventHub<E> implements RecipeEvents<E> {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<E, undefined> {
-    const buffer = new EventBuffer<E>();
-    let over = this.#ended;
-    let overflowed = false;
-    let wake = () => {};
-    const unsubscribe = this.subscribe((event) => {
-      if (buffer.count < this.#waitingMax) buffer.add(event);
-      else overflowed = true;
-      wake();
-    });
-    const end = () => {
-      over = true;
-      unsubscribe();
-      this.#onEnd.delete(end);
-      wake();
-    };
-    this.#onEnd.add(end);
-    const next = async (): Promise<IteratorResult<E, undefined>> => {
-      while (buffer.count === 0 && !over && !overflowed) {
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
-      }
-      if (buffer.count > 0) return { value: buffer.take(), done: false };
-      end();
-      if (overflowed) throw recipeError('events_overflow', this.#path);
-      return { value: undefined, done: true };
-    };
-    return {
-      next,
-      return: async () => {
-        buffer.clear();
-        end();
-        return { value: undefined, done: true };
+    const reader = new EventReader<E>({
+      limit: this.#waitingMax,
+      toOverflowError: () => recipeError('events_overflow', this.#path),
+      onEnd: () => {
+        unsubscribe();
+        this.#onEnd.delete(end);
       },
-    };
-  }
-}
-
-/** A FIFO buffer with amortized constant-time removal, unlike `Array.shift`. */
-class EventBuffer<E> {
-  #events: E[] = [];
-  #taken = 0;
-
-  get count(): number {
-    return this.#events.length - this.#taken;
+    });
+    const unsubscribe = this.subscribe((event) => reader.push(event));
+    const end = () => reader.end();
+    if (this.#ended) end();
+    else this.#onEnd.add(end);
+    return reader;
   }
 
-  add(event: E): void {
-    this.#events.push(event);
-  }
-
-  take(): E {
-    const event = this.#events[this.#taken] as E;
-    this.#taken += 1;
-    if (this.#taken * 2 >= this.#events.length) {
-      this.#events = this.#events.slice(this.#taken);
-      this.#taken = 0;
-    }
-    return event;
-  }
-
-  clear(): void {
-    this.#events = [];
-    this.#taken = 0;
+  /** Returns the converted events of another recipe, which end with them. `undefined` drops an event. */
+  static map<E, T>(source: RecipeEvents<E>, convert: (event: E) => T | undefined): RecipeEvents<T> {
+    invariant(source instanceof EventHub, 'the events of a recipe come from an EventHub');
+    const hub = new EventHub<T>(source.#path, { waitingMax: source.#waitingMax });
+    source.subscribe((event: E) => {
+      const converted = convert(event);
+      if (converted !== undefined) hub.emit(converted);
+    });
+    source.#onEnd.add(() => hub.end());
+    return hub;
   }
 }

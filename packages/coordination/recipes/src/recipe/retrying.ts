@@ -3,7 +3,7 @@ import { onAbort } from '@reeve/base/signals';
 import { setTimeout } from '@reeve/base/timers';
 import { ClientError, type Coordination, isFinal } from '@reeve/client';
 import { recipeError } from './recipe-error.ts';
-import { toAbortError } from './waiting.ts';
+import { anySignal, raceWithAbort, toAbortError } from './waiting.ts';
 
 const backoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
@@ -12,8 +12,8 @@ export interface Retrying {
   readonly client: Coordination;
   /** The recipe's path, for error messages. */
   readonly path: string;
-  /** Stops the retries when aborted. */
-  readonly stopped: AbortSignal;
+  /** Stops the retries when aborted. Default: they continue until the session ends. */
+  readonly stopped?: AbortSignal;
 }
 
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
@@ -40,7 +40,10 @@ const SESSION_ENDED_CODES: ReadonlySet<string | undefined> = new Set([
  * @throws RecipeError `session_over`, or the abort reason of `stopped`
  * @throws any non-transient error of `step`
  */
-export async function retrying<T>({ client, path, stopped }: Retrying, step: () => Promise<T>): Promise<T> {
+export async function retrying<T>(
+  { client, path, stopped = anySignal() }: Retrying,
+  step: () => Promise<T>,
+): Promise<T> {
   for (let failures = 1; ; failures += 1) {
     if (stopped.aborted) throw toAbortError(stopped, path);
     if (isFinal(client.state)) throw recipeError('session_over', path);
@@ -52,6 +55,11 @@ export async function retrying<T>({ client, path, stopped }: Retrying, step: () 
     }
     await pause(backoffMs(backoff, failures, Math.random), client, stopped);
   }
+}
+
+/** Like `retrying`, but an abort does not wait for the step in flight. */
+export function retryOrAbort<T>(context: Required<Retrying>, step: () => Promise<T>): Promise<T> {
+  return raceWithAbort(context.stopped, context.path, retrying(context, step));
 }
 
 /** Sleeps, but wakes early on abort or when the session ends. */

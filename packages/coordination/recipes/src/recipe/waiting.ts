@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { invariant } from '@reeve/base';
-import { waitPatiently } from '@reeve/client';
+import { onAbort } from '@reeve/base/signals';
+import { type Coordination, isFinal, waitPatiently } from '@reeve/client';
 import { RecipeError, recipeError } from './recipe-error.ts';
 
 /** Limits how long a call waits. By default it waits indefinitely. */
@@ -25,18 +26,12 @@ export function anySignal(...parts: readonly AbortSignal[]): AbortSignal {
 }
 
 function combine(one: AbortSignal, other: AbortSignal): AbortSignal {
-  let known = pairs.get(one);
-  if (known === undefined) {
-    known = new WeakMap();
-    pairs.set(one, known);
-  }
-  let either = known.get(other);
-  if (either === undefined) {
-    either = AbortSignal.any([one, other]);
+  const known = pairs.getOrInsertComputed(one, () => new WeakMap());
+  return known.getOrInsertComputed(other, () => {
+    const either = AbortSignal.any([one, other]);
     sources.set(either, [one, other]);
-    known.set(other, either);
-  }
-  return either;
+    return either;
+  });
 }
 
 /** Disables Node's listener leak warning, because any number of callers may wait on one signal. */
@@ -52,6 +47,11 @@ export function toAbortSignal({ signal, timeoutMs }: WaitOptions, ...others: rea
   return timeoutMs === undefined || timeoutMs === Number.POSITIVE_INFINITY
     ? abortSignal
     : withDeadline(Math.ceil(timeoutMs), abortSignal);
+}
+
+/** Returns options with which several waits in a row share one deadline. With a timeout of 0, each tries once. */
+export function shareDeadline({ signal, timeoutMs }: WaitOptions): WaitOptions {
+  return timeoutMs === 0 ? { signal, timeoutMs } : { signal: toAbortSignal({ signal, timeoutMs }) };
 }
 
 /** Returns a signal that is aborted on timeout or with `earlier`. Detaches from `earlier` on timeout. */
@@ -87,4 +87,26 @@ export function raceWithAbort<T>(signal: AbortSignal, path: string, work: Promis
     signal.addEventListener('abort', abort, { once: true });
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });
+}
+
+/**
+ * Runs work that may have no request in flight to fail. Its signal is aborted with `stopped`, and with `session_over` when
+ * the session ends.
+ */
+export async function duringSession<T>(
+  { client, path, stopped }: { readonly client: Coordination; readonly path: string; readonly stopped: AbortSignal },
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const ended = new AbortController();
+  const check = () => {
+    if (stopped.aborted) ended.abort(stopped.reason);
+    else if (isFinal(client.state)) ended.abort(recipeError('session_over', path));
+  };
+  const subscriptions = [client.onSession(check), onAbort(stopped, check)];
+  check();
+  try {
+    return await work(ended.signal);
+  } finally {
+    for (const unsubscribe of subscriptions) unsubscribe();
+  }
 }

@@ -1,7 +1,7 @@
-import { type Backoff, backoffMs, codeOf, invariant } from '@reeve/base';
+import { type Backoff, backoffMs, invariant } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Coordination, Znode } from '@reeve/client';
-import { createUnder } from '../recipe/ensure-path.ts';
+import { readOrCreate } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
@@ -141,25 +141,10 @@ export class Counter {
     return { last, answers };
   }
 
-  #read(stopped: AbortSignal): Promise<VersionedCount> {
-    return retrying({ client: this.#client, path: this.path, stopped }, async () => {
-      try {
-        return this.#parse(await this.#client.getData(this.path));
-      } catch (error) {
-        if (codeOf(error) !== 'no_node') throw error;
-      }
-      await this.#create();
-      return this.#parse(await this.#client.getData(this.path));
-    });
-  }
-
-  /** Creates the znode with empty data, because kazoo's counters cannot read null. */
-  async #create(): Promise<void> {
-    try {
-      await createUnder(this.#client, this.path, { data: Buffer.alloc(0), mode: 'persistent' });
-    } catch (error) {
-      if (codeOf(error) !== 'node_exists') throw error;
-    }
+  async #read(stopped: AbortSignal): Promise<VersionedCount> {
+    // The data is empty at first, because kazoo's counters cannot read null.
+    const read = () => readOrCreate(this.#client, this.path, { initial: Buffer.alloc(0) });
+    return this.#parse(await retrying({ client: this.#client, path: this.path, stopped }, read));
   }
 
   #parse({ data, stat }: Znode): VersionedCount {

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { codeOf, invariant } from '@reeve/base';
 import { ClientError, type Coordination, type TransactionPart, type TransactionResult } from '@reeve/client';
+import { deleteIfExists, retryCleanup } from '../recipe/cleanup.ts';
 import { ensurePath } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
-import { deleteIfExists, withdraw } from './withdraw.ts';
 
 /** The results of a committed transaction, or `answer_lost` if it committed but the response was lost. */
 export type Written = readonly TransactionResult[] | 'answer_lost';
@@ -64,7 +64,7 @@ export class OnceWriter {
     this.#stopped.abort(recipeError('stopped', this.#parent));
     if (!this.#tried) return;
     this.#tried = false;
-    await withdraw(this.#client, this.#parent, () => deleteIfExists(this.#client, this.#mark));
+    await retryCleanup(this.#client, this.#parent, () => deleteIfExists(this.#client, this.#mark));
   }
 
   async #try(parts: readonly TransactionPart[], attempt: WriteAttempt): Promise<Written> {

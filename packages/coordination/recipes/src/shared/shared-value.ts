@@ -1,15 +1,14 @@
-import { type Backoff, backoffMs, codeOf, copyArgument, invariant } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, copyArgument, invariant, SingleFlight } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import type { Coordination, SessionChange } from '@reeve/client';
-import { isFinal } from '@reeve/client';
-import { createUnder } from '../recipe/ensure-path.ts';
+import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
+import { retryCleanup } from '../recipe/cleanup.ts';
+import { readOrCreate } from '../recipe/ensure-path.ts';
 import { recipeError, requireKnownOptions } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { raceWithAbort, toAbortSignal, type WaitOptions } from '../recipe/waiting.ts';
 import { Batcher, type Pending } from './batcher.ts';
 import { failedAt, OnceWriter } from './once-writer.ts';
-import { withdraw } from './withdraw.ts';
 
 /**
  * `following`: up to date. `stale`: disconnected, and serving the last known value. `lost`: the session ended, or the
@@ -66,11 +65,11 @@ export class SharedValue {
   readonly #writer: OnceWriter;
   readonly #writes: Batcher<Write, Versioned | 'other_version'>;
   readonly #stopped = new AbortController();
+  readonly #refreshes = new SingleFlight(() => this.#refreshOnce());
   #state: SharedValueState = 'idle';
   #value: Versioned | undefined;
   /** The zxid of the newest value seen, so that a late response cannot replace it with an older one. */
   #mzxid = -1;
-  #refreshing: 'idle' | 'running' | 'rerun' = 'idle';
   #unsubscribe: () => void = () => undefined;
 
   constructor(client: Coordination, options: SharedValueOptions) {
@@ -106,7 +105,7 @@ export class SharedValue {
     this.#unsubscribe = this.#client.onSession((change) => this.#sessionChanged(change));
     const abortSignal = toAbortSignal(options, this.#stopped.signal);
     try {
-      await raceWithAbort(abortSignal, this.#path, this.#refreshUntilStable(abortSignal));
+      await raceWithAbort(abortSignal, this.#path, this.#refreshes.run());
     } catch (error) {
       await this.stop();
       throw error;
@@ -144,7 +143,7 @@ export class SharedValue {
     if (this.#state === 'stopped') return;
     this.#end('stopped');
     await this.#writer.stop();
-    await withdraw(this.#client, this.#path, () => this.#client.unwatch(this.#path, this.#changed));
+    await retryCleanup(this.#client, this.#path, () => this.#client.unwatch(this.#path, this.#changed));
   }
 
   get #isOver(): boolean {
@@ -158,7 +157,7 @@ export class SharedValue {
         for (let failures = 1; ; failures += 1) {
           const written = await this.#writeOnce(request);
           if (written !== 'other_version' || request.ifVersion !== 'newest') return resolve(written);
-          await this.#refreshOnce(this.#stopped.signal);
+          await this.#refreshOnce();
           await sleep(backoffMs(contention, failures, Math.random));
         }
       } catch (error) {
@@ -176,7 +175,7 @@ export class SharedValue {
       const stat = written === 'answer_lost' ? undefined : written[0]?.stat;
       if (stat !== undefined) this.#accept(data, stat);
       // The response was lost. Read the znode so that the caller sees its own write.
-      else await this.#refreshOnce(this.#stopped.signal).catch(() => undefined);
+      else await this.#refreshOnce().catch(() => undefined);
       return { data, version: stat?.version ?? (expected.version ?? version) + 1 };
     } catch (error) {
       if (failedAt(error, 'bad_version') === undefined) throw error;
@@ -185,44 +184,19 @@ export class SharedValue {
   }
 
   readonly #changed = (): void => {
-    if (this.#isOver) return;
-    if (this.#refreshing !== 'idle') this.#refreshing = 'rerun';
-    else this.#refreshUntilStable(this.#stopped.signal).catch((error) => this.#fail(error));
+    if (!this.#isOver) this.#refreshes.run().catch((error) => this.#fail(error));
   };
 
-  async #refreshUntilStable(wanted: AbortSignal): Promise<void> {
-    try {
-      do {
-        this.#refreshing = 'running';
-        await this.#refreshOnce(wanted);
-      } while (this.#refreshing === ('rerun' as string));
-    } finally {
-      this.#refreshing = 'idle';
-    }
-  }
-
-  async #refreshOnce(stopped: AbortSignal): Promise<void> {
-    await retrying({ client: this.#client, path: this.#path, stopped }, async () => {
-      const { data, stat } = await this.#read();
+  async #refreshOnce(): Promise<void> {
+    await retrying({ client: this.#client, path: this.#path, stopped: this.#stopped.signal }, async () => {
+      const { data, stat } = await readOrCreate(this.#client, this.#path, {
+        initial: this.#initial,
+        watch: this.#changed,
+      });
       this.#accept(data ?? Buffer.alloc(0), stat);
     });
     // Stopped while the read was in flight, so remove the watch.
     if (this.#isOver) await this.#client.unwatch(this.#path, this.#changed);
-  }
-
-  async #read() {
-    for (;;) {
-      try {
-        return await this.#client.getData(this.#path, { watch: this.#changed });
-      } catch (error) {
-        if (codeOf(error) !== 'no_node') throw error;
-      }
-      try {
-        await createUnder(this.#client, this.#path, { data: this.#initial, mode: 'persistent' });
-      } catch (error) {
-        if (codeOf(error) !== 'node_exists') throw error;
-      }
-    }
   }
 
   #accept(data: Buffer, { version, mzxid }: { readonly version: number; readonly mzxid: number }): void {

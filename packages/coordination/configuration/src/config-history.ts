@@ -4,9 +4,10 @@ import type { WaitOptions } from '@reeve/recipes';
 import { configError } from './config-error.ts';
 import { type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
 import type { JsonValue } from './model/json.ts';
-import { checkKey, decodeKey, isWithin, scopeOf } from './model/key.ts';
+import { checkKey, decodeKey, isWithin, scopesOf } from './model/key.ts';
 import { decode, type Entry, type PastRecord } from './model/records.ts';
 import { readScopes, readValues } from './store/change-draft.ts';
+import { keyAt } from './store/config-layout.ts';
 
 /** One version of a config key. */
 export interface ConfigVersion extends PastRecord {
@@ -47,17 +48,13 @@ export class ConfigHistory {
     const keys = await this.#known(trees);
     const versions = await this.#read(keys);
     const { store } = this.#context;
-    const present = await readScopes(store, [...new Set(keys.map(scopeOf))]);
+    const present = await readScopes(store, scopesOf(keys));
     const now = await readValues(
       store,
       keys.filter((key) => present.keys.has(key)),
     );
     const entries = keys.flatMap((key): readonly Entry[] => {
-      const then = valueAt(
-        versions.filter((version) => version.key === key),
-        key,
-        to,
-      );
+      const then = valueAt(versions, key, to);
       if (isDeepStrictEqual(then, now.get(key))) return [];
       return [then === undefined ? { key } : { key, value: then }];
     });
@@ -80,24 +77,18 @@ export class ConfigHistory {
 
   async #read(keys: readonly string[]): Promise<readonly ConfigVersion[]> {
     const { store } = this.#context;
-    const folders = keys.map((key) => store.layout.past(key));
-    const names = await store.list(folders);
-    const found = keys.flatMap((key, i) =>
-      (names[i] ?? []).map((name) => ({ key, name, path: `${folders[i]}/${name}` })),
-    );
-    const znodes = await store.read(found.map(({ path }) => path));
-    return found.flatMap(({ key, name, path }, i) => {
-      const znode = znodes[i];
-      if (znode === undefined) return [];
-      const record = decode<PastRecord>(path, znode.data, ['before', 'author']);
-      return [{ ...record, key, version: Number(name), at: znode.stat.ctime }];
+    const znodes = await store.readChildren(keys.map((key) => store.layout.past(key)));
+    return znodes.map((znode) => {
+      const slash = znode.path.lastIndexOf('/');
+      const [key, version] = [keyAt(znode.path.slice(0, slash)), Number(znode.path.slice(slash + 1))];
+      return { ...decode<PastRecord>(znode, ['before', 'author']), key, version, at: znode.stat.ctime };
     });
   }
 }
 
 /** Returns the value of a key at revision `to`, or `undefined` if the key did not exist then. */
 function valueAt(versions: readonly ConfigVersion[], key: string, to: number): JsonValue | undefined {
-  const known = versions.toSorted((a, b) => a.version - b.version);
+  const known = versions.filter((version) => version.key === key).sort((a, b) => a.version - b.version);
   const then = known.findLast(({ version }) => version <= to);
   if (then !== undefined) return then.value;
   if (known[0]?.before === 'absent') return undefined;

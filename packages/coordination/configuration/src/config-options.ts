@@ -1,5 +1,6 @@
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
 import { invariant, type OptionNames } from '@reeve/base';
+import { userName } from '@reeve/base/platform';
 import type { Coordination } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import type { DraftOptions } from './store/change-draft.ts';
@@ -47,13 +48,4 @@ export function createContext(
     historyMax,
     schemas: new Map(Object.entries(schemas)),
   };
-}
-
-function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    // In a container, the user may have no passwd entry.
-    return String(process.getuid?.() ?? 'unknown');
-  }
 }

@@ -95,9 +95,7 @@ export class ConfigPublisher {
       const draft = await ChangeDraft.open(this.#context, entries);
       await draft.expect(expected);
       await draft.check();
-      const back = rollbackTo();
-      const facts = { revision: next, author, ...(comment !== undefined && { comment }) };
-      return draft.publish({ ...facts, ...(back !== undefined && { rollbackTo: back }) });
+      return draft.publish({ revision: next, author, comment, rollbackTo: rollbackTo() });
     }, wait);
     return { revision, keys };
   }

@@ -12,10 +12,10 @@ import {
   createContext,
 } from './config-options.ts';
 import type { PublishOptions } from './config-publisher.ts';
-import { checkKey, isWithin, scopeOf } from './model/key.ts';
+import { checkKey, isWithin, scopeOf, scopesOf } from './model/key.ts';
 import { decode, type Entry, type FollowerRecord, type RolloutRecord } from './model/records.ts';
 import { checkStage, reaches, type Stage } from './model/stage.ts';
-import { ChangeDraft, readScopes } from './store/change-draft.ts';
+import { ChangeDraft, listRollouts, type PublishFacts, readScopes } from './store/change-draft.ts';
 
 /** The progress of one follower in a rollout. */
 export interface RolloutFollower {
@@ -56,9 +56,7 @@ export class ConfigRollouts {
     const { store } = this.#context;
     return store.reading(wait, async () => {
       const [scopes = []] = await store.list([store.layout.scopes]);
-      const { heads } = await readScopes(store, scopes);
-      const all = [...heads.values()].flatMap((head) => head?.rollouts ?? []);
-      return [...new Map(all.map((rollout) => [rollout.id, rollout])).values()];
+      return listRollouts((await readScopes(store, scopes)).heads);
     });
   }
 
@@ -68,7 +66,7 @@ export class ConfigRollouts {
     checkStage(stage);
     const entries = toEntries(changes);
     const { comment, expected = {}, ...wait } = options;
-    const scopes = [...new Set(entries.map(({ key }) => scopeOf(key)))];
+    const scopes = scopesOf(entries.map(({ key }) => key));
     const authorship = { author: this.#context.author, ...(comment !== undefined && { comment }) };
     const begun = { id: randomUUID().slice(0, 8), scopes, stage, entries, ...authorship };
     const revision = await this.#context.store.change(async (next) => {
@@ -89,29 +87,25 @@ export class ConfigRollouts {
   /** Moves a rollout to a wider or narrower stage. @throws ConfigError `rollout_unknown` */
   async advance(key: string, stage: Stage, options: ChangeOptions = {}): Promise<void> {
     checkStage(stage);
-    await this.#change(key, options, async ({ draft, rollout, facts }) => {
-      const others = draft.rollouts.filter(({ id }) => id !== rollout.id);
-      return draft.updateHeads(facts, { entries: [], rollouts: [...others, { ...rollout, stage }] });
-    });
+    await this.#change(key, options, async ({ draft, rollout, others, facts }) =>
+      draft.updateHeads(facts, { entries: [], rollouts: [...others, { ...rollout, stage }] }),
+    );
   }
 
   /** Completes a rollout by publishing its changes to all followers. Returns the new version. */
   async complete(key: string, options: ChangeOptions = {}): Promise<number> {
-    return this.#change(key, options, async ({ draft, rollout, facts }) => {
-      const others = draft.rollouts.filter(({ id }) => id !== rollout.id);
+    return this.#change(key, options, async ({ draft, rollout, others, facts }) => {
       // A schema may have been added since the rollout began.
       await draft.check(rollout.id);
-      const comment = facts.comment ?? rollout.comment;
-      return draft.publish({ ...facts, ...(comment !== undefined && { comment }) }, others);
+      return draft.publish({ ...facts, comment: facts.comment ?? rollout.comment }, others);
     });
   }
 
   /** Aborts a rollout. Its followers revert to the published values. */
   async abort(key: string, options: ChangeOptions = {}): Promise<void> {
-    await this.#change(key, options, async ({ draft, rollout, facts }) => {
-      const rollouts = draft.rollouts.filter(({ id }) => id !== rollout.id);
-      return draft.updateHeads(facts, { entries: [], rollouts });
-    });
+    await this.#change(key, options, async ({ draft, others, facts }) =>
+      draft.updateHeads(facts, { entries: [], rollouts: others }),
+    );
   }
 
   /**
@@ -129,18 +123,12 @@ export class ConfigRollouts {
   /** Lists the followers that report their status, sorted by id. */
   async followers(wait: WaitOptions = {}): Promise<readonly FollowerSummary[]> {
     const { store } = this.#context;
-    const { followers } = store.layout;
-    return store.reading(wait, async () => {
-      const [names = []] = await store.list([followers]);
-      const paths = names.map((name) => `${followers}/${name}`);
-      const found = await store.read(paths);
-      const records = found.flatMap((znode, i): readonly FollowerSummary[] => {
-        if (znode === undefined) return [];
-        const record = decode<FollowerRecord>(paths[i] as string, znode.data, ['id', 'labels', 'follows', 'applied']);
-        return [{ ...record, since: znode.stat.ctime }];
-      });
-      return records.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-    });
+    const znodes = await store.reading(wait, () => store.readChildren([store.layout.followers]));
+    const records = znodes.map((znode) => ({
+      ...decode<FollowerRecord>(znode, ['id', 'labels', 'follows', 'applied']),
+      since: znode.stat.ctime,
+    }));
+    return records.sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
   async #find(key: string): Promise<RolloutRecord> {
@@ -160,7 +148,8 @@ export class ConfigRollouts {
     return store.change(async (revision) => {
       const rollout = await this.#find(key);
       const draft = await ChangeDraft.open(this.#context, rollout.entries);
-      return decide({ draft, rollout, facts: { revision, author, ...(comment !== undefined && { comment }) } });
+      const others = draft.rollouts.filter(({ id }) => id !== rollout.id);
+      return decide({ draft, rollout, others, facts: { revision, author, comment } });
     }, wait);
   }
 }
@@ -168,7 +157,9 @@ export class ConfigRollouts {
 interface Step {
   readonly draft: ChangeDraft;
   readonly rollout: RolloutRecord;
-  readonly facts: { readonly revision: number; readonly author: string; readonly comment?: string };
+  /** The other rollouts in its scopes. */
+  readonly others: readonly RolloutRecord[];
+  readonly facts: PublishFacts;
 }
 
 /** Whether a rollout changes a key that overlaps `tree`. */

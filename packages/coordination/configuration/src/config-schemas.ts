@@ -6,8 +6,7 @@ import { type ConfigContext, type ConfigOptions, createContext } from './config-
 import { checkKey, isWithin, scopeOf } from './model/key.ts';
 import { encode } from './model/records.ts';
 import { readScopes, readValues } from './store/change-draft.ts';
-import { readSchemas, type SchemaRecord } from './store/read-schemas.ts';
-import { checkSchema, checkValues, type JsonSchema } from './store/schemas.ts';
+import { checkSchema, checkValues, type JsonSchema, readSchemas, type SchemaRecord } from './store/schemas.ts';
 
 /**
  * Manages the JSON Schemas that validate published values. A key's schema validates its value. A prefix's schema

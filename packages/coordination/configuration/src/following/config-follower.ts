@@ -202,8 +202,8 @@ export class ConfigFollower {
     this.#loaded.reject(recipeError('stopped', this.#options.path));
     this.#end('stopped');
     if (wasLost) return;
-    const [watcher, report, client] = [this.#watcher, this.#report, this.#client];
-    const cleanup = Promise.all([watcher?.stop(), report?.stop()]).then(() => this.#saved);
+    const client = this.#client;
+    const cleanup = Promise.all([this.#watcher?.stop(), this.#report?.stop()]).then(() => this.#saved);
     if (client === undefined) return;
     await waitForCleanup(client, cleanup);
     if (typeof this.#source === 'function') await client.close();

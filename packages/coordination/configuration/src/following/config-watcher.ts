@@ -1,9 +1,16 @@
 import { ignoreCodes, readInSizedBatches } from '@reeve/base';
-import { type Coordination, isFinal, type SessionChange, type WatchedEvent, type Znode } from '@reeve/client';
+import {
+  type Coordination,
+  isFinal,
+  type SessionChange,
+  type WatchedEvent,
+  type WatchOptions,
+  type Znode,
+} from '@reeve/client';
 import { recipeError, retryCleanup, retrying } from '@reeve/recipes';
 import type { ConfigState, KeyChange } from '../model/config-state.ts';
 import { scopeOf } from '../model/key.ts';
-import { decodeHead, type Head } from '../model/records.ts';
+import { decodeHead, type Head, type Heads } from '../model/records.ts';
 import type { ConfigLayout } from '../store/config-layout.ts';
 import { ConfigStore } from '../store/config-store.ts';
 import { readSnapshot } from '../store/read-snapshot.ts';
@@ -78,7 +85,7 @@ export class ConfigWatcher {
     if (this.#stopped.signal.aborted) return;
     this.#end();
     const { client, layout } = this.#options;
-    await retryCleanup(client, layout.root, () => this.#removeWatches()).catch(ignoreCodes('session_over'));
+    await retryCleanup(client, layout.root, () => this.#removeWatches());
   }
 
   #end(): void {
@@ -134,7 +141,7 @@ export class ConfigWatcher {
     if (!this.#stopped.signal.aborted && this.#options.client.state === 'connected') this.#options.onUpToDate();
   }
 
-  #applyHeads(heads: ReadonlyMap<string, Head | undefined>): 'applied' | 'gap' {
+  #applyHeads(heads: Heads): 'applied' | 'gap' {
     if (this.#needsSnapshot) return 'gap';
     for (const [scope, head] of heads) {
       const changes = this.#options.configState.take(scope, head);
@@ -148,7 +155,7 @@ export class ConfigWatcher {
     if (update.changes.length > 0 || update.head !== undefined) this.#options.onUpdate(update);
   }
 
-  async #readDirtyHeads(): Promise<ReadonlyMap<string, Head | undefined>> {
+  async #readDirtyHeads(): Promise<Heads> {
     if (this.#scopeListDirty) await this.#listScopes();
     const { client, layout } = this.#options;
     const scopes = [...this.#dirtyScopes];
@@ -183,11 +190,11 @@ export class ConfigWatcher {
   async #readHead(scope: string): Promise<{ readonly scope: string; readonly head: Head | undefined }> {
     const path = this.#options.layout.scope(scope);
     const found = await this.#armedRead<Znode>(path, (options) => this.#options.client.getData(path, options));
-    return { scope, head: found && decodeHead(path, found.data) };
+    return { scope, head: found && decodeHead({ ...found, path }) };
   }
 
   /** Reads a znode and watches it, even if it does not exist. */
-  async #armedRead<T>(path: string, read: (options: { watch?: () => void }) => Promise<T>): Promise<T | undefined> {
+  async #armedRead<T>(path: string, read: (options: WatchOptions) => Promise<T>): Promise<T | undefined> {
     for (;;) {
       const found = await this.#arming(path, read).catch(ignoreCodes('no_node'));
       if (found !== undefined) return found;
@@ -198,11 +205,11 @@ export class ConfigWatcher {
   }
 
   /** Marks the path as watched before sending the read, because the event may fire before this code resumes. */
-  async #arming<T>(path: string, read: (options: { watch?: () => void }) => Promise<T>): Promise<T> {
+  async #arming<T>(path: string, read: (options: WatchOptions) => Promise<T>): Promise<T> {
     if (this.#armed.has(path)) return read({});
     this.#armed.add(path);
     try {
-      return await read({ watch: this.#getListener(path) });
+      return await read({ watch: this.#changed });
     } catch (error) {
       this.#armed.delete(path);
       throw error;
@@ -212,31 +219,19 @@ export class ConfigWatcher {
   /** Waits for reads in flight, so that their watches are removed too. */
   async #removeWatches(): Promise<void> {
     await this.#refreshDone;
-    await this.#disarm();
-  }
-
-  readonly #listeners = new Map<string, (event?: WatchedEvent) => void>();
-
-  #getListener(path: string): () => void {
-    const known = this.#listeners.get(path);
-    if (known !== undefined) return known;
-    const listener = () => {
-      this.#armed.delete(path);
-      const { scopes } = this.#options.layout;
-      if (path === scopes) this.#scopeListDirty = true;
-      else this.#dirtyScopes.add(path.slice(scopes.length + 1));
-      this.#refresh();
-    };
-    this.#listeners.set(path, listener);
-    return listener;
-  }
-
-  async #disarm(): Promise<void> {
     for (const path of [...this.#armed]) {
-      await this.#options.client.unwatch(path, this.#getListener(path));
+      await this.#options.client.unwatch(path, this.#changed);
       this.#armed.delete(path);
     }
   }
+
+  readonly #changed = ({ path }: WatchedEvent): void => {
+    this.#armed.delete(path);
+    const { scopes } = this.#options.layout;
+    if (path === scopes) this.#scopeListDirty = true;
+    else this.#dirtyScopes.add(path.slice(scopes.length + 1));
+    this.#refresh();
+  };
 
   #retrying<T>(step: () => Promise<T>): Promise<T> {
     const { client, layout } = this.#options;

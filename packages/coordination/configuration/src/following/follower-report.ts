@@ -16,20 +16,15 @@ export type Applied = Pick<FollowerRecord, 'applied' | 'rollouts'>;
 /** Reports a follower's applied versions in an ephemeral znode, shortly after each change. */
 export class FollowerReport {
   readonly #member: GroupMember;
-  readonly #record: (applied: Applied) => Buffer;
-  readonly #applied: () => Applied;
-  readonly #onFailure: (error: unknown) => void;
+  readonly #options: FollowerReportOptions;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(client: Coordination, options: FollowerReportOptions) {
-    const { group, self, applied, onFailure } = options;
-    this.#applied = applied;
-    this.#onFailure = onFailure;
-    this.#record = ({ applied, rollouts }) =>
-      encode({ ...self, applied: newest(applied), rollouts } satisfies FollowerRecord);
+    const { group, self } = options;
+    this.#options = options;
     // Ids are not unique: a restarted process can overlap with its previous session.
     const name = `${encodeURIComponent(self.id)}~${randomUUID().slice(0, 8)}`;
-    this.#member = new GroupMember(client, { group, name, data: this.#record(applied()) });
+    this.#member = new GroupMember(client, { group, name, data: this.#encode() });
   }
 
   /** Creates the report. */
@@ -41,7 +36,7 @@ export class FollowerReport {
   renew(): void {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.#member.update(this.#record(this.#applied())).catch((error) => this.#fail(error));
+      this.#member.update(this.#encode()).catch((error) => this.#fail(error));
     }, Math.random() * SPREAD_MS);
   }
 
@@ -51,10 +46,15 @@ export class FollowerReport {
     await this.#member.stop();
   }
 
+  #encode(): Buffer {
+    const { applied, rollouts } = this.#options.applied();
+    return encode({ ...this.#options.self, applied: newest(applied), rollouts } satisfies FollowerRecord);
+  }
+
   #fail(error: unknown): void {
     const code = codeOf(error);
     // The follower already knows when it has been stopped or has lost its session.
-    if (code !== 'stopped' && code !== 'session_over' && code !== 'aborted') this.#onFailure(error);
+    if (code !== 'stopped' && code !== 'session_over' && code !== 'aborted') this.#options.onFailure(error);
   }
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { open, readFile, rename } from 'node:fs/promises';
-import { codeOf } from '@reeve/base';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { ignoreCodes, SingleFlight } from '@reeve/base';
 import { configError } from '../config-error.ts';
 import type { ValueRecord } from '../model/records.ts';
 
@@ -16,8 +16,8 @@ export type KnownValues = ReadonlyMap<string, ValueRecord>;
 export class LastKnownGood {
   readonly #file: string;
   readonly #path: string;
-  #wanted: KnownValues | undefined;
-  #writing: Promise<void> | undefined;
+  readonly #writes = new SingleFlight(() => this.#replace());
+  #wanted: KnownValues = new Map();
 
   /** @param path the configuration's root znode, stored in the file to detect a cache of another configuration */
   constructor(file: string, path: string) {
@@ -27,13 +27,8 @@ export class LastKnownGood {
 
   /** Returns the cached values, or `undefined` if there is no file. @throws ConfigError `record_unreadable` */
   async read(): Promise<KnownValues | undefined> {
-    let text: string;
-    try {
-      text = await readFile(this.#file, 'utf8');
-    } catch (error) {
-      if (codeOf(error) === 'ENOENT') return undefined;
-      throw error;
-    }
+    const text = await readFile(this.#file, 'utf8').catch(ignoreCodes('ENOENT'));
+    if (text === undefined) return undefined;
     const end = text.indexOf('\n');
     const body = text.slice(end + 1);
     if (text.slice(0, end) !== `reeve-config ${FORMAT} ${checksum(body)}`) throw this.#unreadable('checksum mismatch');
@@ -45,30 +40,14 @@ export class LastKnownGood {
   /** Writes the values. Calls made during a write are coalesced, and only the latest values are written next. */
   write(values: KnownValues): Promise<void> {
     this.#wanted = values;
-    this.#writing ??= this.#writeAll().finally(() => {
-      this.#writing = undefined;
-    });
-    return this.#writing;
+    return this.#writes.run();
   }
 
-  async #writeAll(): Promise<void> {
-    for (let values = this.#wanted; values !== undefined; values = this.#wanted) {
-      this.#wanted = undefined;
-      await this.#replace(values);
-    }
-  }
-
-  async #replace(known: KnownValues): Promise<void> {
-    const values = [...known].map(([key, { value, version }]) => [key, value, version] as const);
+  async #replace(): Promise<void> {
+    const values = [...this.#wanted].map(([key, { value, version }]) => [key, value, version] as const);
     const body = JSON.stringify({ path: this.#path, values } satisfies FileBody);
     const fresh = `${this.#file}.${process.pid}.new`;
-    const handle = await open(fresh, 'w', 0o600);
-    try {
-      await handle.writeFile(`reeve-config ${FORMAT} ${checksum(body)}\n${body}`);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
+    await writeFile(fresh, `reeve-config ${FORMAT} ${checksum(body)}\n${body}`, { mode: 0o600, flush: true });
     await rename(fresh, this.#file);
   }
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonValue } from './json.ts';
 import { isWithin, scopeOf } from './key.ts';
-import type { Head, RolloutRecord, ValueRecord } from './records.ts';
+import type { Head, Heads, RolloutRecord, ValueRecord } from './records.ts';
 import { type FollowerIdentity, reaches } from './stage.ts';
 
 /** A change to one key. `undefined` means that the key did not exist, or was removed. */
@@ -13,8 +13,7 @@ export interface KeyChange {
 
 /** A consistent snapshot of the followed keys. */
 export interface Snapshot {
-  /** The head of each scope, or `undefined` if the scope does not exist. */
-  readonly heads: ReadonlyMap<string, Head | undefined>;
+  readonly heads: Heads;
   readonly values: ReadonlyMap<string, ValueRecord>;
 }
 

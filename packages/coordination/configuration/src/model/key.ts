@@ -20,6 +20,10 @@ export function scopeOf(key: string): string {
   return slash === -1 ? key : key.slice(0, slash);
 }
 
+export function scopesOf(keys: readonly string[]): readonly string[] {
+  return [...new Set(keys.map(scopeOf))];
+}
+
 /** Whether `key` equals `tree` or is under it. */
 export function isWithin(key: string, tree: string): boolean {
   return key === tree || key.startsWith(`${tree}/`);

@@ -1,4 +1,5 @@
 import { jsonProblem } from '@reeve/base';
+import type { Znode } from '@reeve/client';
 import { configError } from '../config-error.ts';
 import { isObject, type JsonValue } from './json.ts';
 import type { Stage } from './stage.ts';
@@ -12,7 +13,7 @@ export interface Entry {
 /** The author of a change and an optional comment. */
 export interface Authorship {
   readonly author: string;
-  readonly comment?: string;
+  readonly comment?: string | undefined;
 }
 
 /** A rollout in progress. */
@@ -39,6 +40,9 @@ export interface Head extends Authorship {
   readonly rollouts: readonly RolloutRecord[];
 }
 
+/** The head of each scope, or `undefined` if the scope does not exist. */
+export type Heads = ReadonlyMap<string, Head | undefined>;
+
 /** The data of a key's znode. */
 export interface ValueRecord {
   readonly value: JsonValue;
@@ -48,13 +52,13 @@ export interface ValueRecord {
 
 /** A history entry for one key. A missing value means that the key was removed. */
 export interface PastRecord extends Authorship {
-  readonly value?: JsonValue;
+  readonly value?: JsonValue | undefined;
   /** Whether the key existed before this change. */
   readonly before: 'present' | 'absent';
   /** All keys changed by the same publish. */
   readonly keys: readonly string[];
   /** For a rollback: the version that was restored. */
-  readonly rollbackTo?: number;
+  readonly rollbackTo?: number | undefined;
 }
 
 /** The current revision, and recent change ids for recognizing a commit whose response was lost. */
@@ -79,12 +83,13 @@ export function encode(record: object): Buffer {
   return Buffer.from(JSON.stringify(record));
 }
 
+/** A znode that holds a record. */
+export interface StoredRecord extends Znode {
+  readonly path: string;
+}
+
 /** Parses a record and checks that it has the given fields. @throws ConfigError `record_unreadable` */
-export function decode<T extends object>(
-  path: string,
-  data: Uint8Array | null,
-  fields: readonly (keyof T & string)[],
-): T {
+export function decode<T extends object>({ path, data }: StoredRecord, fields: readonly (keyof T & string)[]): T {
   let record: unknown;
   try {
     record = JSON.parse(Buffer.from(data ?? '').toString());
@@ -97,11 +102,15 @@ export function decode<T extends object>(
 }
 
 /** Parses the data of a scope's znode. */
-export function decodeHead(path: string, data: Uint8Array | null): Head {
-  return decode<Head>(path, data, ['revision', 'previous', 'entries', 'rollouts']);
+export function decodeHead(znode: StoredRecord): Head {
+  return decode<Head>(znode, ['revision', 'previous', 'entries', 'rollouts']);
+}
+
+export function toHeads(scopes: readonly string[], znodes: readonly (StoredRecord | undefined)[]): Heads {
+  return new Map(scopes.map((scope, i) => [scope, znodes[i] && decodeHead(znodes[i])]));
 }
 
 /** Parses the data of a key's znode. */
-export function decodeValue(path: string, data: Uint8Array | null): ValueRecord {
-  return decode<ValueRecord>(path, data, ['value', 'version']);
+export function decodeValue(znode: StoredRecord): ValueRecord {
+  return decode<ValueRecord>(znode, ['value', 'version']);
 }

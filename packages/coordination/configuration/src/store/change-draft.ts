@@ -1,21 +1,21 @@
 import type { TransactionPart } from '@reeve/client';
 import { configError } from '../config-error.ts';
 import type { JsonValue } from '../model/json.ts';
-import { decodeKey, isWithin, scopeOf } from '../model/key.ts';
+import { decodeKey, isWithin, scopesOf } from '../model/key.ts';
 import {
   type Authorship,
-  decodeHead,
   decodeValue,
   type Entry,
   encode,
   type Head,
+  type Heads,
   type PastRecord,
   type RolloutRecord,
+  toHeads,
 } from '../model/records.ts';
-import type { ConfigLayout } from './config-layout.ts';
+import { type ConfigLayout, keyAt } from './config-layout.ts';
 import type { ConfigStore } from './config-store.ts';
-import { readSchemas } from './read-schemas.ts';
-import { checkValues, type Schemas } from './schemas.ts';
+import { checkValues, readSchemas, type Schemas } from './schemas.ts';
 
 /** Maximum number of keys per scope. */
 const KEYS_MAX = 10_000;
@@ -30,7 +30,7 @@ export interface DraftOptions {
 
 export interface PublishFacts extends Authorship {
   readonly revision: number;
-  readonly rollbackTo?: number;
+  readonly rollbackTo?: number | undefined;
 }
 
 /** Validates a change against the current state of its scopes and builds its transaction. */
@@ -38,7 +38,7 @@ export class ChangeDraft {
   readonly entries: readonly Entry[];
   readonly #options: DraftOptions;
   readonly #layout: ConfigLayout;
-  readonly #heads: ReadonlyMap<string, Head | undefined>;
+  readonly #heads: Heads;
   /** The existing keys in the affected scopes. */
   readonly #keys: ReadonlySet<string>;
 
@@ -52,24 +52,20 @@ export class ChangeDraft {
 
   /** Reads the scopes that the entries belong to. */
   static async open(options: DraftOptions, entries: readonly Entry[]): Promise<ChangeDraft> {
-    const scopes = [...new Set(entries.map(({ key }) => scopeOf(key)))];
-    return new ChangeDraft(options, entries, await readScopes(options.store, scopes));
+    const keys = entries.map(({ key }) => key);
+    return new ChangeDraft(options, entries, await readScopes(options.store, scopesOf(keys)));
   }
 
   /** The rollouts in progress in the affected scopes. */
   get rollouts(): readonly RolloutRecord[] {
-    const all = [...this.#heads.values()].flatMap((head) => head?.rollouts ?? []);
-    return [...new Map(all.map((rollout) => [rollout.id, rollout])).values()];
+    return listRollouts(this.#heads);
   }
 
   /** @throws ConfigError `version_conflict` */
   async expect(versions: Readonly<Record<string, number>>): Promise<void> {
-    const keys = Object.keys(versions);
-    const paths = keys.map((key) => this.#layout.value(key));
-    const found = await this.#options.store.read(paths);
-    for (const [i, key] of keys.entries()) {
-      const version = found[i] === undefined ? 0 : decodeValue(paths[i] as string, found[i].data).version;
-      const expected = versions[key] as number;
+    const found = await this.#options.store.read(Object.keys(versions).map((key) => this.#layout.value(key)));
+    for (const [i, [key, expected]] of Object.entries(versions).entries()) {
+      const version = found[i] === undefined ? 0 : decodeValue(found[i]).version;
       if (version !== expected) throw configError({ code: 'version_conflict', key, expected, found: version });
     }
   }
@@ -112,8 +108,7 @@ export class ChangeDraft {
     contents: Pick<Head, 'entries' | 'rollouts'>,
   ): readonly TransactionPart[] {
     const previous = Object.fromEntries([...this.#heads].map(([scope, head]) => [scope, head?.revision ?? 0]));
-    const authorship = comment === undefined ? { author } : { author, comment };
-    const data = encode({ revision, previous, ...authorship, ...contents } satisfies Head);
+    const data = encode({ revision, previous, author, comment, ...contents } satisfies Head);
     return [...this.#heads].map(([scope, head]) => {
       return { op: head === undefined ? 'create' : 'setData', path: this.#layout.scope(scope), data } as const;
     });
@@ -129,12 +124,12 @@ export class ChangeDraft {
     const { revision, author, comment, rollbackTo } = facts;
     const folder = this.#layout.past(key);
     const record: PastRecord = {
-      ...(value === undefined ? {} : { value }),
+      value,
       before: this.#keys.has(key) ? 'present' : 'absent',
       keys: this.entries.map((entry) => entry.key),
       author,
-      ...(comment === undefined ? {} : { comment }),
-      ...(rollbackTo === undefined ? {} : { rollbackTo }),
+      comment,
+      rollbackTo,
     };
     const surplus = kept.slice(0, Math.max(0, kept.length + 1 - this.#options.historyMax));
     return [
@@ -163,32 +158,26 @@ export class ChangeDraft {
 }
 
 interface Scopes {
-  readonly heads: ReadonlyMap<string, Head | undefined>;
+  readonly heads: Heads;
   readonly keys: ReadonlySet<string>;
 }
 
 /** Reads the heads and keys of the scopes. */
 export async function readScopes(store: ConfigStore, scopes: readonly string[]): Promise<Scopes> {
   const paths = scopes.map((scope) => store.layout.scope(scope));
-  const heads = await store.read(paths);
-  const names = await store.list(paths);
-  return {
-    heads: new Map(
-      scopes.map((scope, i) => [scope, heads[i] && decodeHead(paths[i] as string, heads[i].data)] as const),
-    ),
-    keys: new Set(names.flat().map(decodeKey)),
-  };
+  const heads = toHeads(scopes, await store.read(paths));
+  return { heads, keys: new Set((await store.list(paths)).flat().map(decodeKey)) };
+}
+
+/** Returns each rollout in progress once. */
+export function listRollouts(heads: Heads): readonly RolloutRecord[] {
+  const all = [...heads.values()].flatMap((head) => head?.rollouts ?? []);
+  return [...new Map(all.map((rollout) => [rollout.id, rollout])).values()];
 }
 
 export async function readValues(store: ConfigStore, keys: readonly string[]): Promise<Map<string, JsonValue>> {
-  const paths = keys.map((key) => store.layout.value(key));
-  const found = await store.read(paths);
-  const values = new Map<string, JsonValue>();
-  for (const [i, key] of keys.entries()) {
-    const znode = found[i];
-    if (znode !== undefined) values.set(key, decodeValue(paths[i] as string, znode.data).value);
-  }
-  return values;
+  const found = await store.read(keys.map((key) => store.layout.value(key)));
+  return new Map(found.flatMap((znode) => (znode ? [[keyAt(znode.path), decodeValue(znode).value]] : [])));
 }
 
 /** Rejects keys that would have both a value and child keys. */

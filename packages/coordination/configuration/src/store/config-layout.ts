@@ -1,4 +1,4 @@
-import { encodeKey, scopeOf } from '../model/key.ts';
+import { decodeKey, encodeKey, scopeOf } from '../model/key.ts';
 
 const REVISION_DIGITS = 10;
 
@@ -43,4 +43,9 @@ export class ConfigLayout {
   schema(key: string): string {
     return `${this.schemas}/${encodeKey(key)}`;
   }
+}
+
+/** Returns the key that a value or a schema belongs to, or a folder of the history. */
+export function keyAt(path: string): string {
+  return decodeKey(path.slice(path.lastIndexOf('/') + 1));
 }

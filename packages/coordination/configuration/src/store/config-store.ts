@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { codeOf, invariant } from '@reeve/base';
+import { codeOf, ignoreCodes, invariant } from '@reeve/base';
 import {
   ClientError,
   type Coordination,
@@ -7,11 +7,10 @@ import {
   type ReadResult,
   readMany,
   type TransactionPart,
-  type Znode,
 } from '@reeve/client';
-import { ensurePath, raceWithAbort, retrying, toAbortSignal, type WaitOptions } from '@reeve/recipes';
+import { ensurePath, raceWithAbort, retrying, retryOrAbort, toAbortSignal, type WaitOptions } from '@reeve/recipes';
 import { configError } from '../config-error.ts';
-import { decode, encode, type RevisionRecord } from '../model/records.ts';
+import { decode, encode, type RevisionRecord, type StoredRecord } from '../model/records.ts';
 import { ConfigLayout } from './config-layout.ts';
 
 /** Number of recent change ids retained, so that a change whose response was lost is not applied twice. */
@@ -38,9 +37,16 @@ export class ConfigStore {
   }
 
   /** Reads znodes in batches. Missing znodes yield `undefined`. */
-  async read(paths: readonly string[]): Promise<readonly (Znode | undefined)[]> {
+  async read(paths: readonly string[]): Promise<readonly (StoredRecord | undefined)[]> {
     const [znodes] = await this.readThenList(paths, []);
     return znodes;
+  }
+
+  /** Reads the children of the folders. Skips those that are deleted meanwhile. */
+  async readChildren(folders: readonly string[]): Promise<readonly StoredRecord[]> {
+    const names = await this.list(folders);
+    const znodes = await this.read(folders.flatMap((folder, i) => (names[i] ?? []).map((name) => `${folder}/${name}`)));
+    return znodes.filter((znode) => znode !== undefined);
   }
 
   /** Lists the children of znodes in batches. Missing znodes yield an empty list. */
@@ -53,27 +59,25 @@ export class ConfigStore {
   async readThenList(
     paths: readonly string[],
     folders: readonly string[],
-  ): Promise<readonly [readonly (Znode | undefined)[], readonly (readonly string[])[]]> {
+  ): Promise<readonly [readonly (StoredRecord | undefined)[], readonly (readonly string[])[]]> {
     const results = await this.#readAll([
       ...paths.map((path): ReadPart => ({ op: 'getData', path })),
       ...folders.map((path): ReadPart => ({ op: 'getChildren', path })),
     ]);
     return [
-      results.slice(0, paths.length).map((result) => ('data' in result ? result : undefined)),
+      results
+        .slice(0, paths.length)
+        .map((result, i) => ('data' in result ? { ...result, path: paths[i] as string } : undefined)),
       results.slice(paths.length).map((result) => ('children' in result ? result.children : [])),
     ];
   }
 
-  /** Retries `step` on transient errors until it succeeds, is aborted or times out. */
-  async withRetry<T>(wait: WaitOptions, step: () => Promise<T>): Promise<T> {
-    const stopped = toAbortSignal(wait);
-    const { root } = this.layout;
-    return raceWithAbort(stopped, root, retrying({ client: this.#client, path: root, stopped }, step));
-  }
-
-  /** Like `withRetry`, but syncs first so that the read reflects all acknowledged writes. */
-  reading<T>(wait: WaitOptions, step: () => Promise<T>): Promise<T> {
-    return this.withRetry(wait, async () => {
+  /**
+   * Retries `step` on transient errors until it succeeds, is aborted or times out. Syncs first, so that the read reflects
+   * all acknowledged writes.
+   */
+  async reading<T>(wait: WaitOptions, step: () => Promise<T>): Promise<T> {
+    return retryOrAbort({ client: this.#client, path: this.layout.root, stopped: toAbortSignal(wait) }, async () => {
       await this.#client.sync(this.layout.root);
       return step();
     });
@@ -133,20 +137,16 @@ export class ConfigStore {
 
   async #revision(): Promise<StoredRevision> {
     const { revision: path } = this.layout;
-    try {
-      const { data, stat } = await this.#client.getData(path);
-      return { record: decode<RevisionRecord>(path, data, ['revision', 'recent']), version: stat.version };
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-    }
+    const znode = await this.#client.getData(path).catch(ignoreCodes('no_node'));
+    if (znode !== undefined)
+      return { record: decode({ ...znode, path }, ['revision', 'recent']), version: znode.stat.version };
     await this.#initialise();
     return this.#revision();
   }
 
   async #initialise(): Promise<void> {
     const { root, revision, scopes, history, schemas, followers } = this.layout;
-    await ensurePath(this.#client, root);
-    for (const folder of [scopes, history, schemas, followers]) await ensurePath(this.#client, folder);
+    for (const folder of [root, scopes, history, schemas, followers]) await ensurePath(this.#client, folder);
     try {
       await this.#client.create(revision, encode({ revision: 0, recent: [] } satisfies RevisionRecord));
     } catch (error) {

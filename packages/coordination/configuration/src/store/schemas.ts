@@ -4,6 +4,9 @@ import { configError, type ValueIssue } from '../config-error.ts';
 import { documentAt } from '../model/document.ts';
 import { isObject, type JsonObject, type JsonValue } from '../model/json.ts';
 import { isWithin } from '../model/key.ts';
+import { decode } from '../model/records.ts';
+import { keyAt } from './config-layout.ts';
+import type { ConfigStore } from './config-store.ts';
 
 /** A JSON Schema. Uses draft 2020-12 unless `$schema` selects draft 7. */
 export type JsonSchema = JsonObject | boolean;
@@ -73,4 +76,16 @@ async function compile(key: string, schema: JsonSchema): Promise<ValidateFunctio
 function toValueIssue({ instancePath, message = 'is invalid', params }: ErrorObject): ValueIssue {
   const extra: unknown = params.additionalProperty ?? params.allowedValues ?? params.allowedValue;
   return { path: instancePath, message: extra === undefined ? message : `${message} (${String(extra)})` };
+}
+
+/** The data of a schema's znode. */
+export interface SchemaRecord {
+  readonly schema: JsonSchema;
+  readonly author: string;
+}
+
+/** Reads all published schemas, by key or prefix. */
+export async function readSchemas(store: ConfigStore): Promise<Schemas> {
+  const znodes = await store.readChildren([store.layout.schemas]);
+  return new Map(znodes.map((znode) => [keyAt(znode.path), decode<SchemaRecord>(znode, ['schema']).schema]));
 }

@@ -33,34 +33,20 @@ export function formatUriSpec(parts: readonly UriPart[]): string {
 export function uriOf(instance: ServiceInstance): string {
   const { sslPort, port } = instance;
   const defaultSpec = `{scheme}://{address}${(sslPort ?? port) === undefined ? '' : `:${sslPort ?? port}`}`;
-  return (instance.uriSpec ?? defaultSpec).replaceAll(VARIABLE, (_whole, name: string) =>
-    partValue(name.trim(), instance),
+  const values = new Map<string, string | number | undefined>([
+    ['scheme', sslPort === undefined ? 'http' : 'https'],
+    ['name', instance.service],
+    ['id', instance.id],
+    ['address', instance.address],
+    ['port', port],
+    ['ssl-port', sslPort],
+    ['registration-time-utc', instance.registeredAt],
+    ['service-type', instance.serviceType.toLowerCase()],
+    ['[', '{'],
+    [']', '}'],
+  ]);
+  // As in Curator, unknown variables expand to an empty string.
+  return (instance.uriSpec ?? defaultSpec).replaceAll(VARIABLE, (_, name: string) =>
+    String(values.get(name.trim()) ?? ''),
   );
-}
-
-function partValue(name: string, instance: ServiceInstance): string {
-  switch (name) {
-    case 'scheme':
-      return instance.sslPort === undefined ? 'http' : 'https';
-    case 'name':
-      return instance.service;
-    case 'id':
-    case 'address':
-      return instance[name];
-    case 'port':
-      return String(instance.port ?? '');
-    case 'ssl-port':
-      return String(instance.sslPort ?? '');
-    case 'registration-time-utc':
-      return String(instance.registeredAt);
-    case 'service-type':
-      return instance.serviceType.toLowerCase();
-    case '[':
-      return '{';
-    case ']':
-      return '}';
-    default:
-      // As in Curator, unknown variables expand to an empty string.
-      return '';
-  }
 }

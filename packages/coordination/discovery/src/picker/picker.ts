@@ -1,4 +1,4 @@
-import { type Clock, invariant, type Random } from '@reeve/base';
+import { type Clock, deferred, invariant, type Random } from '@reeve/base';
 import { monotonicClock } from '@reeve/client';
 import {
   EventHub,
@@ -14,7 +14,7 @@ import type { ServiceInstance } from '../instance/service-instance.ts';
 import type { Candidate, Policy, Query } from '../policy/policy.ts';
 import { TwoChoices } from '../policy/two-choices.ts';
 import type { ClientSource } from '../session/sessions.ts';
-import { VIEW_EVENTS_WAITING_MAX, type ViewState } from '../view/children-watcher.ts';
+import { VIEW_EVENTS_WAITING_MAX, type ViewState } from '../view/children-view.ts';
 import { ServiceView, type ViewEvent, type ViewOptions } from '../view/service-view.ts';
 import { CallTracker, type EjectionOptions, type Outcome } from './call-tracker.ts';
 
@@ -136,14 +136,12 @@ export class Picker {
   async next({ signal, timeoutMs, ...wanted }: PickOptions & WaitOptions = {}): Promise<ServiceInstance> {
     const given = toAbortSignal({ signal, timeoutMs }, this.#ended.signal);
     for (;;) {
-      // Subscribe before checking, without awaiting in between, so that no change is missed.
-      const changed = this.#nextEvent();
       const instance = given.aborted ? undefined : this.pick(wanted);
-      if (instance !== undefined) {
-        changed.forget();
-        return instance;
-      }
-      await raceWithAbort(given, this.#view.path, changed.occurred).finally(changed.forget);
+      if (instance !== undefined) return instance;
+      // Subscribe without awaiting after the check, so that no change is missed.
+      const changed = deferred();
+      const unsubscribe = this.#hub.subscribe(() => changed.resolve());
+      await raceWithAbort(given, this.#view.path, changed.promise).finally(unsubscribe);
     }
   }
 
@@ -209,14 +207,6 @@ export class Picker {
       if (instance.state === 'up') candidates.push({ instance, inFlight: this.#tracker.inFlight(instance.id) });
     }
     return candidates;
-  }
-
-  #nextEvent(): { readonly occurred: Promise<void>; readonly forget: () => void } {
-    let forget: () => void = () => undefined;
-    const occurred = new Promise<void>((resolve) => {
-      forget = this.#hub.subscribe(() => resolve());
-    });
-    return { occurred, forget };
   }
 
   #hasOther(tried: ReadonlySet<string>): boolean {

@@ -1,4 +1,4 @@
-import { invariant, type Random } from '@reeve/base';
+import { hash32, invariant, type Random } from '@reeve/base';
 import { requireKnownOptions } from '../discovery-error.ts';
 import type { Candidate, Policy, Query } from './policy.ts';
 import { WeightedRandom } from './weighted-random.ts';
@@ -32,14 +32,15 @@ export class ConsistentHash implements Policy {
 
   choose(candidates: readonly Candidate[], query: Query): Candidate | undefined {
     if (query.key === undefined) return this.#keyless.choose(candidates, query);
-    const keyHash = hashText(query.key, SEED);
+    // With this seed, the hash of an id continues from the hash of the key.
+    const seed = hash32(query.key, 0) ^ FNV_BASIS;
     const bound = this.#loadBound(candidates);
     let chosen: Candidate | undefined;
     let highest = Number.NEGATIVE_INFINITY;
     for (const candidate of candidates) {
       const { id, weight } = candidate.instance;
       if (candidate.inFlight >= bound * weight) continue;
-      const score = weightedScore(hashText(id, keyHash), weight);
+      const score = weightedScore(hash32(id, seed), weight);
       // Break ties by id, so that all callers agree.
       if (score < highest || (score === highest && id > (chosen?.instance.id ?? ''))) continue;
       highest = score;
@@ -62,16 +63,7 @@ export class ConsistentHash implements Policy {
 }
 
 /** The 32-bit FNV-1a offset basis. */
-const SEED = 0x811c9dc5;
-
-/** 32-bit FNV-1a followed by the MurmurHash3 finalizer, which spreads similar names apart. */
-function hashText(text: string, seed: number): number {
-  let hash = seed;
-  for (let i = 0; i < text.length; i += 1) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-  return (hash ^ (hash >>> 16)) >>> 0;
-}
+const FNV_BASIS = 0x811c9dc5;
 
 /** Scores a hash so that an instance wins keys in proportion to its weight (Schindelhauer and Schomaker, 2005). */
 function weightedScore(hash: number, weight: number): number {

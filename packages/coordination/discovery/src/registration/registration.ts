@@ -1,10 +1,9 @@
-import { type Clock, codeOf, ignoreCodes, invariant, type OptionNames } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
+import { type Clock, codeOf, deferred, ignoreCodes, invariant, type OptionNames, SingleFlight } from '@reeve/base';
+import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import {
-  anySignal,
   EventHub,
-  ensurePath,
+  ensureContainer,
   PersistentEphemeral,
   type PersistentEphemeralEvent,
   type RecipeEvents,
@@ -21,7 +20,6 @@ import type { InstanceState, ServiceInstance } from '../instance/service-instanc
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
 import { Probe, type ProbeEvent, type ProbeOptions } from '../probe/probe.ts';
 import { type ClientSource, followSessions } from '../session/sessions.ts';
-import { Throttle } from './throttle.ts';
 
 /**
  * `registering`: the znode is being created or recreated. `registered`: the instance is visible to clients. `lost`: the
@@ -93,15 +91,17 @@ export class Registration {
   readonly #source: ClientSource;
   readonly #hub: EventHub<RegistrationEvent>;
   readonly #probe: Probe | undefined;
-  readonly #loadThrottle: Throttle;
+  readonly #loadEveryMs: number;
   readonly #ended = new AbortController();
+  readonly #registered = deferred();
+  /** Writes are serialized, so that the latest one wins. */
+  readonly #writes = new SingleFlight(() => this.#write());
   #instance: ServiceInstance;
   #state: RegistrationState = 'idle';
+  #loadTimer: NodeJS.Timeout | undefined;
+  #nextLoadAt = 0;
   #node: PersistentEphemeral | undefined;
   #detach: () => void = () => undefined;
-  #startup: { ready: () => void; failed: (cause: unknown) => void } | undefined;
-  #dirty = false;
-  #publishing: Promise<void> | undefined;
 
   /** @throws DiscoveryError `invalid_instance` */
   constructor(source: ClientSource, options: RegistrationOptions) {
@@ -113,7 +113,7 @@ export class Registration {
     this.path = `${servicePath(root, instance.service)}/${instance.id}`;
     this.#hub = new EventHub(this.path);
     this.events = this.#hub;
-    this.#loadThrottle = new Throttle(loadEveryMs, () => this.#publishSoon());
+    this.#loadEveryMs = loadEveryMs;
     this.#probe = probe === undefined ? undefined : new Probe(probe);
     this.#probe?.events.subscribe((event) => this.#onProbeEvent(event));
   }
@@ -137,19 +137,15 @@ export class Registration {
   async start(options: WaitOptions = {}): Promise<void> {
     invariant(this.#state === 'idle', 'start() can only be called once');
     this.#state = 'registering';
-    const registered = new Promise<void>((resolve, reject) => {
-      this.#startup = { ready: resolve, failed: reject };
-    });
-    registered.catch(() => undefined);
     this.#probe?.start();
     this.#detach = followSessions(this.#source, {
       path: this.path,
-      begin: (client) => this.#begin(client),
+      begin: (client) => void this.#register(client).catch((error) => this.#failed(error)),
       over: (cause) => this.#lose(cause),
     });
     const wanted = toAbortSignal(options);
     try {
-      await raceWithAbort(wanted, this.path, registered);
+      await raceWithAbort(wanted, this.path, this.#registered.promise);
     } catch (error) {
       await this.stop();
       throw error;
@@ -164,7 +160,7 @@ export class Registration {
    */
   async update(fields: ChangeableFields): Promise<void> {
     this.#instance = changedInstance(this.#instance, fields);
-    await this.#publish();
+    await this.#writes.run();
   }
 
   /** Reports the instance's load, such as its active requests. The latest value is written every `loadEveryMs`. */
@@ -173,15 +169,14 @@ export class Registration {
       throw invalidInstance(`The load must be a finite number of at least 0; got ${load}.`);
     if (load === this.#instance.load) return;
     this.#instance = { ...this.#instance, load };
-    this.#loadThrottle.schedule();
+    this.#loadTimer ??= setTimeout(() => this.#publishLoad(), this.#nextLoadAt - performance.now());
   }
 
   /** Shuts down gracefully: marks the instance as `draining`, waits for the grace period and deregisters it. */
   async drain({ graceMs = DRAIN_GRACE_MS, signal }: DrainOptions = {}): Promise<void> {
     if (this.#state === 'registering' || this.#state === 'registered') {
-      const ended = signal === undefined ? this.#ended.signal : anySignal(signal, this.#ended.signal);
       this.#setInstanceState('draining');
-      await sleep(graceMs, { signal: ended }).catch(() => undefined);
+      await sleep(graceMs, { signal: toAbortSignal({ signal }, this.#ended.signal) }).catch(() => undefined);
     }
     await this.stop();
   }
@@ -193,16 +188,13 @@ export class Registration {
   async stop(): Promise<void> {
     if (this.#state === 'stopped') return;
     if (this.#state !== 'lost') this.#end('stopped', recipeError('stopped', this.path));
-    const node = this.#node;
-    await Promise.all([this.#probe?.stop(), node?.stop()]);
-  }
-
-  #begin(client: Coordination): void {
-    this.#register(client).catch((error) => this.#failed(error));
+    await Promise.all([this.#probe?.stop(), this.#node?.stop()]);
   }
 
   async #register(client: Coordination): Promise<void> {
-    await retrying({ client, path: this.path, stopped: this.#ended.signal }, () => this.#ensureService(client));
+    // The service's znode is a container, so the server deletes it some time after its last instance.
+    const service = this.path.slice(0, this.path.lastIndexOf('/'));
+    await retrying({ client, path: this.path, stopped: this.#ended.signal }, () => ensureContainer(client, service));
     if (this.#ended.signal.aborted) return;
     const node = new PersistentEphemeral(client, { path: this.path, data: encodeInstance(this.#instance) });
     this.#node = node;
@@ -210,24 +202,11 @@ export class Registration {
     await node.start();
   }
 
-  /** The service's znode is a container, so the server deletes it some time after its last instance. */
-  async #ensureService(client: Coordination): Promise<void> {
-    const path = this.path.slice(0, this.path.lastIndexOf('/'));
-    const create = () => client.create(path, null, { mode: 'container' }).catch(ignoreCodes('node_exists'));
-    try {
-      await create();
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      await ensurePath(client, path.slice(0, path.lastIndexOf('/')));
-      await create();
-    }
-  }
-
   #nodeChanged(event: PersistentEphemeralEvent): void {
     switch (event.kind) {
       case 'created':
         this.#state = 'registered';
-        this.#startup?.ready();
+        this.#registered.resolve();
         return this.#hub.emit({ kind: 'registered', path: this.path });
       case 'removed':
         return this.#interrupted();
@@ -262,29 +241,19 @@ export class Registration {
     this.#hub.emit({ kind: 'state', state, ...(cause !== undefined && { cause }) });
   }
 
+  #publishLoad(): void {
+    this.#loadTimer = undefined;
+    this.#nextLoadAt = performance.now() + this.#loadEveryMs;
+    this.#publishSoon();
+  }
+
   #publishSoon(): void {
-    this.#publish().catch((error) => this.#failed(error));
+    this.#writes.run().catch((error) => this.#failed(error));
   }
 
-  /** Writes the current record. Writes are serialized, so that the latest one wins. */
-  #publish(): Promise<void> {
-    this.#dirty = true;
-    this.#publishing ??= this.#publishDue().finally(() => {
-      this.#publishing = undefined;
-    });
-    return this.#publishing;
-  }
-
-  async #publishDue(): Promise<void> {
-    while (this.#dirty) {
-      this.#dirty = false;
-      try {
-        await this.#node?.update(encodeInstance(this.#instance));
-      } catch (error) {
-        // Harmless: the next session registers the current record, and after a stop the record is gone.
-        if (codeOf(error) !== 'session_over' && codeOf(error) !== 'stopped') throw error;
-      }
-    }
+  async #write(): Promise<void> {
+    // The ignored errors are harmless: the next session registers the current record, and after a stop the record is gone.
+    await this.#node?.update(encodeInstance(this.#instance)).catch(ignoreCodes('session_over', 'stopped'));
   }
 
   #lose(cause: unknown): void {
@@ -300,9 +269,9 @@ export class Registration {
   #end(state: 'lost' | 'stopped', cause: unknown): void {
     this.#state = state;
     this.#ended.abort(recipeError(state === 'lost' ? 'session_over' : 'stopped', this.path));
-    this.#startup?.failed(cause);
+    this.#registered.reject(cause);
     this.#detach();
-    this.#loadThrottle.cancel();
+    clearTimeout(this.#loadTimer);
     if (state === 'stopped') this.#hub.end();
   }
 }

@@ -1,5 +1,5 @@
-import { type Backoff, backoffMs, codeOf } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
+import { type Backoff, codeOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import { type Coordination, isFinal, type SessionState } from '@reeve/client';
 import { recipeError } from '@reeve/recipes';
 
@@ -89,22 +89,13 @@ export class Sessions {
   }
 
   #renew(): void {
-    this.#next().then(
+    const onError = (error: unknown) => {
+      if (PERMANENT_CODES.has(codeOf(error))) throw error;
+    };
+    retry(this.#open, { backoff, signal: this.#closed.signal, onError }).then(
       (client) => this.#switchTo(client),
       (error) => this.#finish(error),
     );
-  }
-
-  async #next(): Promise<Coordination> {
-    const { signal } = this.#closed;
-    for (let failures = 1; ; failures += 1) {
-      try {
-        return await this.#open();
-      } catch (error) {
-        if (signal.aborted || PERMANENT_CODES.has(codeOf(error))) throw error;
-      }
-      await sleep(backoffMs(backoff, failures, Math.random), { signal });
-    }
   }
 
   #switchTo(client: Coordination): void {

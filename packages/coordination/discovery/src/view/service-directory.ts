@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { chunk, fallBackOn } from '@reeve/base';
 import { type Coordination, readMany } from '@reeve/client';
 import { decodeInstance } from '../instance/instance-record.ts';
 import type { ServiceInstance } from '../instance/service-instance.ts';
@@ -18,7 +18,7 @@ export interface ServiceListing {
 
 /** Lists all service names in sorted order, including services without instances. */
 export async function listServices(client: Coordination, root = DEFAULT_SERVICES_ROOT): Promise<readonly string[]> {
-  return [...(await listChildren(client, root))].sort();
+  return listChildren(client, root);
 }
 
 /** Reads the current instances of a service. An unknown service has none. */
@@ -27,15 +27,12 @@ export async function readService(
   { service, root = DEFAULT_SERVICES_ROOT }: { readonly service: string; readonly root?: string | undefined },
 ): Promise<ServiceListing> {
   const path = servicePath(root, service);
-  const ids = [...(await listChildren(client, path))].sort();
+  const ids = await listChildren(client, path);
   const instances: ServiceInstance[] = [];
   const broken = new Map<string, string>();
-  for (let at = 0; at < ids.length; at += READ_BATCH_SIZE) {
-    const batch = ids.slice(at, at + READ_BATCH_SIZE);
-    const results = await readMany(
-      client,
-      batch.map((id) => ({ op: 'getData' as const, path: `${path}/${id}` })),
-    );
+  for (const batch of chunk(ids, READ_BATCH_SIZE)) {
+    const parts = batch.map((id) => ({ op: 'getData', path: `${path}/${id}` }) as const);
+    const results = await readMany(client, parts);
     for (const [i, result] of results.entries()) {
       const id = batch[i] as string;
       // The instance was removed after the listing.
@@ -49,10 +46,5 @@ export async function readService(
 }
 
 async function listChildren(client: Coordination, path: string): Promise<readonly string[]> {
-  try {
-    return await client.getChildren(path);
-  } catch (error) {
-    if (codeOf(error) === 'no_node') return [];
-    throw error;
-  }
+  return (await client.getChildren(path).catch(fallBackOn('no_node', []))).toSorted();
 }

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { totalmem } from 'node:os';
+import { totalmem, userInfo } from 'node:os';
 import { CodedError, ignoreCodes } from '../errors.ts';
 import { findCgroupLimitBytes } from './cgroup.ts';
 
@@ -87,5 +87,14 @@ export function readKernelFile(path: string): string {
     return readFileSync(path, 'utf8');
   } catch {
     return '';
+  }
+}
+
+/** The name of the process owner, or the uid if it has no name, as in some containers. */
+export function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return String(process.getuid?.() ?? 'unknown');
   }
 }

@@ -1,9 +1,12 @@
-import { codeOf, invariant } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import { codeOf, deferred, invariant } from '@reeve/base';
+import type { Coordination, Znode } from '@reeve/client';
 import {
   type ChildrenEvent,
   ChildrenMirror,
+  EventHub,
   type MirrorState,
+  type MirrorStateEvent,
+  type RecipeEvents,
   raceWithAbort,
   recipeError,
   toAbortSignal,
@@ -18,38 +21,29 @@ import { type ClientSource, followSessions } from '../session/sessions.ts';
 export type ViewState = MirrorState;
 
 /** A change in a view's connection state. */
-export type ViewStateEvent =
-  /** The view is up to date. Emitted again after each reconnect. */
-  | { readonly kind: 'ready' }
-  /** The view is disconnected. Missed changes are emitted before the next `ready`. */
-  | { readonly kind: 'stale' }
-  | { readonly kind: 'lost'; readonly cause: unknown };
+export type ViewStateEvent = MirrorStateEvent;
 
 /** Maximum number of buffered events per iterator. Large because the initial listing is emitted at once. */
 export const VIEW_EVENTS_WAITING_MAX = 65_536;
 
-export interface ChildrenWatcherOptions {
+/** Follows the children of a znode across sessions. A subclass turns their changes into its events `E`. */
+export abstract class ChildrenView<E> {
   readonly path: string;
-  /** Called for each child event. A new session reports all existing children as added again. */
-  readonly onChild: (event: Exclude<ChildrenEvent<'kept'>, ViewStateEvent>) => void;
-  /** Called on state changes. On `ready`, the callee must drop the children that are not in `names`. */
-  readonly onState: (turn: ViewStateEvent, names: ReadonlySet<string>) => void;
-}
-
-const NO_NAMES: ReadonlySet<string> = new Set();
-
-/** Watches the children of a znode across sessions. */
-export class ChildrenWatcher {
+  readonly events: RecipeEvents<E | ViewStateEvent>;
+  readonly #hub: EventHub<E | ViewStateEvent>;
   readonly #source: ClientSource;
-  readonly #options: ChildrenWatcherOptions;
+  /** The children that the subclass knows. */
+  readonly #names = new Set<string>();
   #state: ViewState = 'idle';
   #mirror: ChildrenMirror<'kept'> | undefined;
   #detach: () => void = () => undefined;
-  #startup: { ready: () => void; failed: (cause: unknown) => void } | undefined;
+  readonly #loaded = deferred();
 
-  constructor(source: ClientSource, options: ChildrenWatcherOptions) {
+  constructor(source: ClientSource, path: string) {
+    this.path = path;
     this.#source = source;
-    this.#options = options;
+    this.#hub = new EventHub(path, { waitingMax: VIEW_EVENTS_WAITING_MAX });
+    this.events = this.#hub;
   }
 
   get state(): ViewState {
@@ -65,19 +59,14 @@ export class ChildrenWatcher {
   async start(options: WaitOptions = {}): Promise<void> {
     invariant(this.#state === 'idle', 'start() can only be called once');
     this.#state = 'listing';
-    const { path } = this.#options;
-    const ready = new Promise<void>((resolve, reject) => {
-      this.#startup = { ready: resolve, failed: reject };
-    });
-    ready.catch(() => undefined);
-    const leave = followSessions(this.#source, {
+    const { path } = this;
+    this.#detach = followSessions(this.#source, {
       path,
       begin: (client) => this.#begin(client),
       over: (cause) => this.#lose(cause),
     });
-    this.#detach = leave;
     try {
-      await raceWithAbort(toAbortSignal(options), path, ready);
+      await raceWithAbort(toAbortSignal(options), path, this.#loaded.promise);
     } catch (error) {
       await this.stop();
       throw error;
@@ -87,15 +76,25 @@ export class ChildrenWatcher {
   /** Stops watching without emitting an event. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#state !== 'lost') this.#state = 'stopped';
-    this.#startup?.failed(recipeError('stopped', this.#options.path));
+    this.#hub.end();
+    this.#loaded.reject(recipeError('stopped', this.path));
     this.#detach();
     const mirror = this.#mirror;
     this.#mirror = undefined;
     await mirror?.stop();
   }
 
+  /** Called for a new or changed child. A new session reports all existing children again. */
+  protected abstract update(name: string, znode: Znode): void;
+
+  protected abstract remove(name: string): void;
+
+  protected emit(event: E): void {
+    this.#hub.emit(event);
+  }
+
   #begin(client: Coordination): void {
-    const mirror = new ChildrenMirror(client, { path: this.#options.path, data: 'kept' });
+    const mirror = new ChildrenMirror(client, { path: this.path, data: 'kept' });
     this.#mirror = mirror;
     mirror.events.subscribe((event) => {
       if (mirror === this.#mirror) this.#onMirrorEvent(event, mirror);
@@ -108,12 +107,16 @@ export class ChildrenWatcher {
     switch (event.kind) {
       case 'added':
       case 'changed':
+        this.#names.add(event.name);
+        return this.update(event.name, event.znode);
       case 'removed':
-        return this.#options.onChild(event);
+        return this.#remove(event.name);
       case 'ready':
         this.#state = 'ready';
-        this.#options.onState(event, mirror.names);
-        return this.#startup?.ready();
+        // These children were deleted between two sessions.
+        for (const name of this.#names.difference(mirror.names)) this.#remove(name);
+        this.#hub.emit(event);
+        return this.#loaded.resolve();
       case 'stale':
         return this.#goStale();
       case 'lost':
@@ -122,17 +125,22 @@ export class ChildrenWatcher {
     }
   }
 
+  #remove(name: string): void {
+    if (this.#names.delete(name)) this.remove(name);
+  }
+
   #goStale(): void {
     if (this.#state !== 'ready') return;
     this.#state = 'stale';
-    this.#options.onState({ kind: 'stale' }, NO_NAMES);
+    this.#hub.emit({ kind: 'stale' });
   }
 
   #lose(cause: unknown): void {
     if (this.#state === 'lost' || this.#state === 'stopped') return;
     this.#state = 'lost';
-    this.#startup?.failed(cause);
+    this.#loaded.reject(cause);
     this.#detach();
-    this.#options.onState({ kind: 'lost', cause }, NO_NAMES);
+    this.#hub.emit({ kind: 'lost', cause });
+    this.#hub.end();
   }
 }

@@ -1,12 +1,10 @@
 import { once } from 'node:events';
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Writable } from 'node:stream';
 import { messageOf } from '@reeve/base';
 import { nodeDisk } from '@reeve/storage';
 import { ArchiveError, isSystemError } from './archive-error.ts';
-
-const BUFFERED_BYTES_MAX = 1024 * 1024;
 
 export interface BackupSink {
   write(bytes: Buffer): Promise<void>;
@@ -31,36 +29,11 @@ export async function writeToFile<T>(file: string, work: (sink: BackupSink) => P
 async function writeTemporary<T>(file: string, work: (sink: BackupSink) => Promise<T>): Promise<T> {
   const handle = await open(file, 'w', 0o600);
   try {
-    const sink = new FileSink(handle);
-    const result = await work(sink);
-    await sink.flush();
+    const result = await work({ write: (bytes) => handle.writeFile(bytes) });
     await handle.sync();
     return result;
   } finally {
     await handle.close();
-  }
-}
-
-class FileSink implements BackupSink {
-  readonly #handle: FileHandle;
-  #waiting: Buffer[] = [];
-  #bytes = 0;
-
-  constructor(handle: FileHandle) {
-    this.#handle = handle;
-  }
-
-  async write(bytes: Buffer): Promise<void> {
-    this.#waiting.push(bytes);
-    this.#bytes += bytes.length;
-    if (this.#bytes >= BUFFERED_BYTES_MAX) await this.flush();
-  }
-
-  async flush(): Promise<void> {
-    const bytes = Buffer.concat(this.#waiting, this.#bytes);
-    this.#waiting = [];
-    this.#bytes = 0;
-    if (bytes.length > 0) await this.#handle.writeFile(bytes);
   }
 }
 

@@ -1,7 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { type Tree, takeSnapshot } from '@reeve/tree';
-import { type BackupFacts, backupHead, type SectionKind, sectionHead } from './backup-format.ts';
+import {
+  BACKUP_HEAD_BYTES,
+  type BackupFacts,
+  backupHead,
+  SECTION_HEAD_BYTES,
+  type SectionKind,
+  sectionHead,
+} from './backup-format.ts';
 import { type BackupSink, type BackupStream, streamSink, writeToFile } from './backup-sink.ts';
 import { type DataDirectories, loadState } from './data-directory.ts';
 import { downloadTree, type RemoteSource } from './download-tree.ts';
@@ -34,36 +41,21 @@ export async function createBackup(
 
 export async function writeBackup(sink: BackupSink, tree: Tree): Promise<CreatedBackup> {
   const facts = describeTree(tree);
-  const head = backupHead();
-  await sink.write(head);
-  const sections = new Sections(sink, head.length);
-  await sections.add('facts', Buffer.from(JSON.stringify(facts)));
+  const written = { sections: 0, bytes: BACKUP_HEAD_BYTES };
+  const add = (kind: SectionKind, body: Buffer) => {
+    written.sections += 1;
+    written.bytes += SECTION_HEAD_BYTES + body.length;
+    return sink.write(Buffer.concat([sectionHead(kind, body), body]));
+  };
+  await sink.write(backupHead());
+  await add('facts', Buffer.from(JSON.stringify(facts)));
   // The restored members derive their session secret from this. The running cluster's own is never copied.
-  await sections.add('secret', randomBytes(SECRET_BYTES));
-  for (const slice of takeSnapshot(tree).slices) await sections.add('slice', slice);
+  await add('secret', randomBytes(SECRET_BYTES));
+  for (const slice of takeSnapshot(tree).slices) await add('slice', slice);
   const end = Buffer.alloc(4);
-  end.writeUInt32BE(sections.count);
-  await sections.add('end', end);
-  return { facts, bytes: sections.bytes };
-}
-
-class Sections {
-  readonly #sink: BackupSink;
-  count = 0;
-  bytes: number;
-
-  constructor(sink: BackupSink, bytesBefore: number) {
-    this.#sink = sink;
-    this.bytes = bytesBefore;
-  }
-
-  async add(kind: SectionKind, bytes: Buffer): Promise<void> {
-    const head = sectionHead(kind, bytes);
-    await this.#sink.write(head);
-    await this.#sink.write(bytes);
-    this.count += 1;
-    this.bytes += head.length + bytes.length;
-  }
+  end.writeUInt32BE(written.sections);
+  await add('end', end);
+  return { facts, bytes: written.bytes };
 }
 
 function describeTree(tree: Tree): BackupFacts {

@@ -1,5 +1,6 @@
-import { open } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { CodedError, messageOf } from '@reeve/base';
 import {
   EPOCHS_FILE,
@@ -172,7 +173,9 @@ async function* inspectBackup(file: string): AsyncGenerator<InspectItem> {
 }
 
 async function* inspectLog(file: string, filter: InspectFilter): AsyncGenerator<InspectItem> {
-  const segment = await openSegment(file);
+  const segment = await SegmentReader.open(nodeDisk, dirname(file), basename(file)).catch((error) =>
+    toDamageItem(file, error),
+  );
   if (!(segment instanceof SegmentReader)) return yield segment;
   const { item, damage } = summarizeLog(file, segment);
   yield item;
@@ -183,14 +186,6 @@ async function* inspectLog(file: string, filter: InspectFilter): AsyncGenerator<
     if (damage === undefined) throw error;
   }
   if (damage !== undefined) yield damage;
-}
-
-async function openSegment(file: string): Promise<SegmentReader | InspectItem> {
-  try {
-    return await SegmentReader.open(nodeDisk, dirname(file), basename(file));
-  } catch (error) {
-    return toDamageItem(file, error);
-  }
 }
 
 /** Summarizes a log file in a first pass. */
@@ -251,13 +246,7 @@ async function checkStartup(directories: DataDirectories): Promise<InspectItem> 
 
 async function firstBytes(path: string): Promise<Buffer> {
   try {
-    const file = await open(path, 'r');
-    try {
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(BACKUP_HEAD_BYTES), 0, BACKUP_HEAD_BYTES, 0);
-      return buffer.subarray(0, bytesRead);
-    } finally {
-      await file.close();
-    }
+    return await buffer(createReadStream(path, { start: 0, end: BACKUP_HEAD_BYTES - 1 }));
   } catch (error) {
     throw new ArchiveError({ code: 'file_unreadable', file: path, reason: messageOf(error) }, { cause: error });
   }

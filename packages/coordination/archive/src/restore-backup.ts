@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { open, rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join, resolve, sep } from 'node:path';
 import { fallBackOn } from '@reeve/base';
 import {
@@ -126,12 +126,6 @@ async function empty(directory: string): Promise<void> {
   }
 }
 
-async function writeDurably(path: string, content: Buffer | string): Promise<void> {
-  const file = await open(path, 'wx', 0o600);
-  try {
-    await file.writeFile(content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+function writeDurably(path: string, content: Buffer | string): Promise<void> {
+  return writeFile(path, content, { flag: 'wx', mode: 0o600, flush: true });
 }

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { unreachable } from '@reeve/base';
 import type { LoggedTxn, Txn, TxnPart } from '@reeve/tree';
 import { type Acl, type ErrorName, isWithin, type SessionId } from '@reeve/wire';
@@ -79,19 +80,13 @@ function partFacts(part: TxnPart, display: DataDisplay): PartFacts {
 export function dataFacts(bytes: Buffer | null, display: DataDisplay): Pick<PartFacts, 'bytes' | 'data' | 'encoding'> {
   if (bytes === null) return {};
   if (display === 'counted') return { bytes: bytes.length };
-  const text = bytes.toString('utf8');
   // Show as text only if it is valid UTF-8 without terminal control characters.
-  const isText = !hasControl(text) && Buffer.from(text, 'utf8').equals(bytes);
-  const shown = isText
-    ? ({ data: text, encoding: 'utf8' } as const)
-    : ({ data: bytes.toString('base64'), encoding: 'base64' } as const);
-  return { bytes: bytes.length, ...shown };
+  const encoding = isUtf8(bytes) && !CONTROL.test(bytes.toString()) ? 'utf8' : 'base64';
+  return { bytes: bytes.length, data: bytes.toString(encoding), encoding };
 }
 
-function hasControl(text: string): boolean {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
-  return /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/.test(text);
-}
+// biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
+const CONTROL = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/;
 
 /** Whether a transaction affects `root` or a znode under it. */
 export function touches(facts: TxnFacts, root: string): boolean {

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
@@ -100,6 +100,12 @@ describe("ZooKeeper's files", () => {
     { path: '/e', owner: owners.ephemeral, czxid: 4 },
     { path: '/p', owner: owners.none, czxid: 5 },
   ]);
+
+  test('are skipped if they are compressed and purged before they are opened', async () => {
+    const directory = directoryOf({ 'snapshot.5': kinds });
+    symlinkSync('purged', join(directory, 'version-2/snapshot.9.gz'));
+    expect((await read(directory)).lastZxid).toBe(5);
+  });
 
   test.each([
     ['snapshot.5', kinds],

@@ -1,8 +1,8 @@
+import { eachLimited } from '@reeve/base';
 import type { Stat } from '@reeve/client';
-import { childPath } from '@reeve/wire';
+import { childPath, parentPath } from '@reeve/wire';
 import type { SeenZnode } from './copied-znodes.ts';
 import type { Copier, CopyContext } from './copier.ts';
-import { forEach } from './pool.ts';
 import { listChildren, nextSequenceNumber, readZnode } from './side.ts';
 import { batches, StatReader } from './stats.ts';
 
@@ -27,7 +27,7 @@ export async function catchUp(context: CopyContext, copier: Copier): Promise<num
   await copier.begin();
   const pass = new Pass(context, copier);
   const stats = new StatReader(context.source);
-  await forEach(batches([...copied.entries()]), BATCHES_MAX, async (batch) => {
+  await eachLimited(batches([...copied.entries()]), BATCHES_MAX, async (batch) => {
     const found = await stats.read(batch);
     for (const [index, [path, known]] of batch.entries()) await pass.check(path, known, found[index]);
   });
@@ -37,13 +37,9 @@ export async function catchUp(context: CopyContext, copier: Copier): Promise<num
     copied.remove(path);
   }
   const lost = context.scope.roots.filter((root) => copied.get(root) === undefined);
-  const found = [...remade, ...fresh].filter((path) => copied.get(parentOf(path)) !== undefined);
+  const found = [...remade, ...fresh].filter((path) => copied.get(parentPath(path)) !== undefined);
   await copier.copy([...new Set([...lost, ...found])]);
   return pass.changed + gone.size + remade.size + fresh.size + (await copier.end());
-}
-
-function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
 class Pass {

@@ -1,6 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { type Fingerprint, fingerprintRecord } from './fingerprint.ts';
-import type { RecordFormat } from './record-format.ts';
+import { type Fingerprint, fingerprintRecord, type RecordFormat } from './fingerprint.ts';
 import { Scope, type ScopeOptions } from './scope.ts';
 import { isEphemeral, nextSequenceNumber, type Side, walk } from './side.ts';
 

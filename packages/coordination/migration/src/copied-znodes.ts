@@ -19,10 +19,6 @@ export interface SeenZnode {
 export class CopiedZnodes {
   readonly #known = new Map<string, SeenZnode>();
 
-  get size(): number {
-    return this.#known.size;
-  }
-
   get(path: string): SeenZnode | undefined {
     return this.#known.get(path);
   }
@@ -56,7 +52,8 @@ export class CopiedZnodes {
   }
 }
 
-function hasAncestorIn(path: string, tops: ReadonlySet<string>): boolean {
+/** Whether `tops` has the path or one of its ancestors. */
+export function hasAncestorIn(path: string, tops: ReadonlySet<string>): boolean {
   for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) if (tops.has(at)) return true;
   return false;
 }

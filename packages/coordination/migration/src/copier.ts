@@ -1,13 +1,12 @@
-import type { ZnodeOrigin, ZnodeOrigins } from '@reeve/archive';
+import type { ZnodeOrigins } from '@reeve/archive';
 import type { Stat } from '@reeve/client';
 import { baseName, parentPath } from '@reeve/wire';
-import { type CopiedZnodes, depth } from './copied-znodes.ts';
-import { type Fingerprint, fingerprintRecord } from './fingerprint.ts';
+import { type CopiedZnodes, depth, hasAncestorIn } from './copied-znodes.ts';
+import { type Fingerprint, fingerprintRecord, type RecordFormat } from './fingerprint.ts';
 import { MigrationError } from './migration-error.ts';
-import type { RecordFormat } from './record-format.ts';
 import type { Scope } from './scope.ts';
 import { isEphemeral, READS_MAX, readZnode, type Side, walkStats, type ZnodeRecord } from './side.ts';
-import type { Target } from './target.ts';
+import type { Target, ZnodeType } from './target.ts';
 
 /** The shared state of a migration. */
 export interface CopyContext {
@@ -36,7 +35,7 @@ const READ_BYTES_MAX = 4 * 1024 * 1024;
 interface Found {
   readonly path: string;
   readonly stat: Stat;
-  readonly origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>;
+  readonly origin: ZnodeType;
 }
 
 /**
@@ -101,8 +100,7 @@ export class Copier {
 
   /** Whether the znode or one of its ancestors is deferred. */
   isDeferred(path: string): boolean {
-    for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) if (this.#deferred.has(at)) return true;
-    return false;
+    return hasAncestorIn(path, this.#deferred);
   }
 
   /** Returns the znodes that this pass copies, in the order of their creation. */
@@ -134,7 +132,7 @@ export class Copier {
     copied.add(path, { ...record.stat, pzxid, cversion, numChildren });
   }
 
-  async #create(record: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void> {
+  async #create(record: ZnodeRecord, origin: ZnodeType): Promise<void> {
     if (this.#context.readOrigins === undefined) this.lifetimes.unknown += 1;
     else if (origin.lifetime === 'container' || origin.lifetime === 'ttl') this.lifetimes[origin.lifetime] += 1;
     const { target, format } = this.#context;
@@ -164,7 +162,7 @@ export class Copier {
   }
 
   /** Returns the znode's type, or `undefined` if the source's files do not contain this znode. */
-  #findOrigin(path: string, stat: Stat): Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'> | undefined {
+  #findOrigin(path: string, stat: Stat): ZnodeType | undefined {
     if (this.#origins === undefined) return PERSISTENT;
     const origin = this.#origins.get(path);
     return origin?.czxid === stat.czxid ? origin : undefined;

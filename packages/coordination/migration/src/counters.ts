@@ -1,9 +1,8 @@
+import { eachLimited } from '@reeve/base';
 import { parentPath } from '@reeve/wire';
-import type { CopiedZnodes, SeenZnode } from './copied-znodes.ts';
-import { forEach } from './pool.ts';
-import type { Scope } from './scope.ts';
-import { nextSequenceNumber, READS_MAX, type Side } from './side.ts';
-import type { Target } from './target.ts';
+import type { CopiedZnodes } from './copied-znodes.ts';
+import type { CopyContext } from './copier.ts';
+import { nextSequenceNumber, READS_MAX, readZnode, type Side } from './side.ts';
 
 /** A sequence counter that could not be matched to the source. */
 export interface CounterGap {
@@ -13,31 +12,26 @@ export interface CounterGap {
   readonly target: number;
 }
 
-export interface CounterOptions {
-  readonly copied: CopiedZnodes;
-  readonly scope: Scope;
-  readonly target: Target;
-  /** Reads the target's counters. */
-  readonly side: Side;
-  /** Maximum create-delete pairs per znode. A counter that needs more is left behind. */
-  readonly pairsMax: number;
-}
-
 /**
  * Advances the target's sequence counters to match the source, by creating and deleting a child.
  *
+ * @param side reads the target's counters
+ * @param pairsMax maximum create-delete pairs per znode. A counter that needs more is left behind.
  * @returns the counters that are still behind, or already ahead
  */
-export async function advanceCounters(context: CounterOptions): Promise<CounterGap[]> {
-  const { copied, target, pairsMax } = context;
+export async function advanceCounters(
+  { copied, target, scope }: CopyContext,
+  side: Side,
+  pairsMax: number,
+): Promise<CounterGap[]> {
   const expected = expectedChildCounts(copied);
   const gaps: CounterGap[] = [];
   const parents = [...copied.entries()].filter(
     // The counters of quota znodes are irrelevant.
-    ([path, known]) => known.kind === 'copied' && known.creates > 0 && !context.scope.isQuota(path),
+    ([path, known]) => known.kind === 'copied' && known.creates > 0 && !scope.isQuota(path),
   );
-  await forEach(parents, READS_MAX, async ([path, known]: [string, SeenZnode]) => {
-    const stat = await context.side.tree.exists(path);
+  await eachLimited(parents, READS_MAX, async ([path, known]) => {
+    const stat = await side.tree.exists(path);
     const reached = stat === undefined ? (expected.get(path) ?? 0) : nextSequenceNumber(stat);
     const lacking = known.creates - reached;
     if (lacking < 0 || lacking > pairsMax) gaps.push({ path, source: known.creates, target: reached });
@@ -56,4 +50,18 @@ function expectedChildCounts(copied: CopiedZnodes): ReadonlyMap<string, number> 
     counts.set(parent, (counts.get(parent) ?? 0) + 1);
   }
   return counts;
+}
+
+/** Advances the data versions that the record format needs, by writing the same data again. */
+export async function advanceVersions({ copied, target, format }: CopyContext, side: Side): Promise<void> {
+  const versioned = [...copied.entries()].filter(
+    ([path, { kind, version }]) => kind === 'copied' && version > 0 && format.needsVersion(path),
+  );
+  await eachLimited(versioned, READS_MAX, async ([path, { version }]) => {
+    const copy = await readZnode(side, path);
+    if (copy === undefined) return;
+    for (let reached = copy.stat.version; reached < version; reached += 1)
+      await target.setData(path, copy.data, () => {});
+  });
+  await target.settled();
 }

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Acl } from '@reeve/client';
-import type { RecordFormat } from './record-format.ts';
+import type { Acl, Znode } from '@reeve/client';
 import type { ZnodeRecord } from './side.ts';
 
 /** Digests of a znode's data and ACL, for comparison. */
@@ -22,4 +21,14 @@ export function fingerprint({ data, acl }: Pick<ZnodeRecord, 'data' | 'acl'>): F
 
 function entryText({ perms, id }: Acl): string {
   return `${perms} ${id.scheme} ${id.id}`;
+}
+
+/** Describes an application's records that depend on metadata which a copy does not have. */
+export interface RecordFormat {
+  /** Returns the data to write to the target. It may add the source's metadata. */
+  toCopy(path: string, znode: Znode): Buffer | null;
+  /** Removes from either side's data whatever `toCopy` changes. */
+  toComparable(path: string, data: Buffer | null): Buffer | null;
+  /** Whether the copy must have the same data version as the source. */
+  needsVersion(path: string): boolean;
 }

@@ -1,17 +1,16 @@
 import type { ZnodeOrigins } from '@reeve/archive';
+import { deferred } from '@reeve/base';
 import type { Client, Coordination } from '@reeve/client';
 import { childPath, parentPath } from '@reeve/wire';
 import { catchUp } from './catch-up.ts';
 import { CopiedZnodes, depth } from './copied-znodes.ts';
 import { Copier, type CopyContext } from './copier.ts';
-import { advanceCounters, type CounterGap } from './counters.ts';
-import { type Fingerprint, fingerprintRecord } from './fingerprint.ts';
+import { advanceCounters, advanceVersions, type CounterGap } from './counters.ts';
+import { type Fingerprint, fingerprintRecord, type RecordFormat } from './fingerprint.ts';
 import { MigrationError } from './migration-error.ts';
-import type { RecordFormat } from './record-format.ts';
 import { Scope, type ScopeOptions } from './scope.ts';
 import { isEphemeral, readZnode, walk } from './side.ts';
-import { DryRunTarget, LiveTarget, type Target, type WriteCounts } from './target.ts';
-import { advanceVersions } from './versions.ts';
+import { Target, type WriteCounts } from './target.ts';
 
 export interface MigrateOptions extends ScopeOptions {
   readonly source: Coordination & Pick<Client, 'lastZxid'>;
@@ -56,19 +55,17 @@ export interface MigrationReport extends Readonly<WriteCounts> {
  * @throws MigrationError, ClientError or ArchiveError
  */
 export async function migrate(options: MigrateOptions): Promise<MigrationReport> {
-  let stopListening = () => {};
-  const lost = new Promise<never>((_, reject) => {
-    stopListening = options.target.onSession(({ to }) => {
-      // Writes in flight have an unknown outcome, so the writes that depend on them must not be sent after a reconnect.
-      if (to !== 'connected') reject(new MigrationError({ code: 'target_lost' }));
-    });
+  const lost = deferred<never>();
+  const stopListening = options.target.onSession(({ to }) => {
+    // Writes in flight have an unknown outcome, so the writes that depend on them must not be sent after a reconnect.
+    if (to !== 'connected') lost.reject(new MigrationError({ code: 'target_lost' }));
   });
-  return Promise.race([copyTree(options), lost]).finally(stopListening);
+  return Promise.race([copyTree(options), lost.promise]).finally(stopListening);
 }
 
 async function copyTree(options: MigrateOptions): Promise<MigrationReport> {
   const scope = new Scope(options);
-  const target: Target = options.mode === 'copy' ? new LiveTarget(options.target) : new DryRunTarget();
+  const target = new Target(options.target, options.mode);
   const copied = new CopiedZnodes();
   await requireRoots(options);
   const existingZnodes = await readExisting(options, scope);
@@ -143,9 +140,8 @@ async function untilEqual(options: MigrateOptions, context: CopyContext, copier:
     passes += 1;
     if ((await catchUp(context, copier)) === 0) outcome = 'equal';
   }
-  const { copied, target, scope } = context;
   const side = { name: 'target', tree: options.target } as const;
   await advanceVersions(context, side);
-  const counterGaps = await advanceCounters({ copied, scope, target, side, pairsMax: options.counterPairsMax });
+  const counterGaps = await advanceCounters(context, side, options.counterPairsMax);
   return { passes, outcome, counterGaps };
 }

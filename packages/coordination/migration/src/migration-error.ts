@@ -54,7 +54,7 @@ function messageFor(facts: MigrationFacts): string {
     case 'target_lost':
       return `The connection to the target was lost, and the outcome of the last writes is unknown. ${RESUME_HINT}`;
     case 'target_refused':
-      return `The target rejected the ${facts.op} of ${facts.path} (${facts.reason})${adviceOn(facts.reason)}. ${RESUME_HINT}`;
+      return `The target rejected the ${facts.op} of ${facts.path} (${facts.reason})${ADVICE[facts.reason] ?? ''}. ${RESUME_HINT}`;
   }
 }
 
@@ -68,7 +68,3 @@ const ADVICE: Readonly<Record<string, string>> = {
   engine_unsupported: ': TTL znodes require extendedTypesEnabled=true at the target',
   quota_exceeded: ': it exceeds a quota at the target',
 };
-
-function adviceOn(reason: string): string {
-  return ADVICE[reason] ?? '';
-}

@@ -1,8 +1,7 @@
-import { codeOf } from '@reeve/base';
+import { codeOf, walkLimited } from '@reeve/base';
 import type { Acl, Coordination, Stat } from '@reeve/client';
 import { childPath, NO_SESSION } from '@reeve/wire';
 import { MigrationError } from './migration-error.ts';
-import { Pool } from './pool.ts';
 import type { Scope } from './scope.ts';
 
 /** Maximum concurrent reads of a walk. Each can return up to 1 MB. */
@@ -56,20 +55,11 @@ interface Subtrees {
 }
 
 /** @param visit resolves to whether the znode has children to visit */
-async function walkPaths(
-  side: Side,
-  { roots, scope }: Subtrees,
-  visit: (path: string) => Promise<boolean>,
-): Promise<void> {
-  const pool = new Pool<string>(READS_MAX, async (path) => {
-    if (!(await visit(path))) return;
-    for (const name of await listChildren(side, path)) {
-      const child = childPath(path, name);
-      if (scope.includes(child)) pool.add(child);
-    }
+function walkPaths(side: Side, { roots, scope }: Subtrees, visit: (path: string) => Promise<boolean>): Promise<void> {
+  return walkLimited(roots, READS_MAX, async (path) => {
+    const names = (await visit(path)) ? await listChildren(side, path) : [];
+    return names.map((name) => childPath(path, name)).filter((child) => scope.includes(child));
   });
-  for (const root of roots) pool.add(root);
-  await pool.done();
 }
 
 /** Reads a znode's data and ACL. Returns `undefined` if it does not exist. */

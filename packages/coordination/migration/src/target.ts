@@ -1,6 +1,14 @@
 import type { ZnodeOrigin } from '@reeve/archive';
-import { codeOf } from '@reeve/base';
-import type { Acl, Coordination, CreateMode, TransactionPart } from '@reeve/client';
+import { ignoreCodes } from '@reeve/base';
+import {
+  type Acl,
+  ClientError,
+  type Coordination,
+  type CreateMode,
+  type Stat,
+  type TransactionPart,
+} from '@reeve/client';
+import { childPath } from '@reeve/wire';
 import { MigrationError } from './migration-error.ts';
 import type { ZnodeRecord } from './side.ts';
 
@@ -29,24 +37,16 @@ interface Write {
   readonly bytes?: number;
 }
 
-/** Receives the writes of a migration. A dry run only counts them. */
-export interface Target {
-  readonly counts: Readonly<WriteCounts>;
-  create(record: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void>;
-  /** @param missing called if the znode no longer exists at the target */
-  setData(path: string, data: Buffer | null, missing: () => void): Promise<void>;
-  setAcl(path: string, acl: readonly Acl[], missing: () => void): Promise<void>;
-  delete(path: string): Promise<void>;
-  /** Advances a znode's sequence counter by creating and deleting a child `pairs` times. */
-  advance(path: string, pairs: number): Promise<void>;
-  /** Waits for all pending writes. @throws MigrationError */
-  settled(): Promise<void>;
-}
+export type ZnodeType = Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>;
 
-/** Writes to a server in order, with pipelining. Znodes share a transaction if and only if they did at the source. */
-export class LiveTarget implements Target {
+/**
+ * Writes to a server in order, with pipelining. Znodes share a transaction if and only if they did at the source. A dry run
+ * only counts the writes.
+ */
+export class Target {
   readonly counts: WriteCounts = { created: 0, dataSet: 0, aclSet: 0, deleted: 0, counterPairs: 0 };
   readonly #client: Coordination;
+  readonly #isDryRun: boolean;
   readonly #running = new Set<Promise<void>>();
   #runningBytes = 0;
   #batch: TransactionPart[] = [];
@@ -54,11 +54,12 @@ export class LiveTarget implements Target {
   #batchZxid: number | undefined;
   #failure: MigrationError | undefined;
 
-  constructor(client: Coordination) {
+  constructor(client: Coordination, mode: 'copy' | 'rehearse') {
     this.#client = client;
+    this.#isDryRun = mode === 'rehearse';
   }
 
-  async create({ path, data, acl, stat }: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void> {
+  async create({ path, data, acl, stat }: ZnodeRecord, origin: ZnodeType): Promise<void> {
     const aclBytes = acl.reduce((sum, { id }) => sum + Buffer.byteLength(id.id) + OVERHEAD_BYTES, 0);
     const bytes = (data?.length ?? 0) + Buffer.byteLength(path) + aclBytes + OVERHEAD_BYTES;
     const options = { acl, ...toCreateMode(origin) };
@@ -75,8 +76,8 @@ export class LiveTarget implements Target {
     this.counts.created += 1;
   }
 
+  /** @param missing called if the znode no longer exists at the target */
   async setData(path: string, data: Buffer | null, missing: () => void): Promise<void> {
-    this.#flush();
     await this.#send({ op: 'setData', path, bytes: data?.length ?? 0 }, () =>
       orMissing(this.#client.setData(path, data), missing),
     );
@@ -84,21 +85,19 @@ export class LiveTarget implements Target {
   }
 
   async setAcl(path: string, acl: readonly Acl[], missing: () => void): Promise<void> {
-    this.#flush();
     await this.#send({ op: 'setACL', path }, () => orMissing(this.#client.setAcl(path, acl), missing));
     this.counts.aclSet += 1;
   }
 
   async delete(path: string): Promise<void> {
-    this.#flush();
     // A container or TTL znode may already have expired at the target too.
-    await this.#send({ op: 'delete', path }, () => orMissing(this.#client.delete(path), () => undefined));
+    await this.#send({ op: 'delete', path }, () => this.#client.delete(path).catch(ignoreCodes('no_node')));
     this.counts.deleted += 1;
   }
 
+  /** Advances a znode's sequence counter by creating and deleting a child `pairs` times. */
   async advance(path: string, pairs: number): Promise<void> {
-    this.#flush();
-    const child = path === '/' ? `/${COUNTER_CHILD}` : `${path}/${COUNTER_CHILD}`;
+    const child = childPath(path, COUNTER_CHILD);
     for (let left = pairs; left > 0; left -= PAIRS_PER_BATCH) {
       const parts = createDeletePairs(child, Math.min(left, PAIRS_PER_BATCH));
       await this.#send({ op: 'sequence counter', path, bytes: parts.length * (child.length + OVERHEAD_BYTES) }, () =>
@@ -108,6 +107,7 @@ export class LiveTarget implements Target {
     this.counts.counterPairs += pairs;
   }
 
+  /** Waits for all pending writes. @throws MigrationError */
   async settled(): Promise<void> {
     this.#flush();
     await Promise.all(this.#running);
@@ -125,13 +125,14 @@ export class LiveTarget implements Target {
   }
 
   async #send(about: Write, write: () => Promise<unknown>): Promise<void> {
+    this.#flush();
     this.#start(about, write);
     await this.#awaitCapacity();
   }
 
   /** The server processes a session's requests in order, so writes can be pipelined. */
   #start({ op, path, bytes = 0 }: Write, write: () => Promise<unknown>): void {
-    if (this.#failure !== undefined) return;
+    if (this.#isDryRun || this.#failure !== undefined) return;
     const running = this.#perform(op, path, write).finally(() => {
       this.#running.delete(running);
       this.#runningBytes -= bytes;
@@ -144,7 +145,8 @@ export class LiveTarget implements Target {
     try {
       await write();
     } catch (error) {
-      this.#failure ??= MigrationError.ofWrite(error, { op, path: failedPath(error) ?? path });
+      const failedPath = error instanceof ClientError ? error.facts.path : undefined;
+      this.#failure ??= MigrationError.ofWrite(error, { op, path: failedPath || path });
     }
   }
 
@@ -156,37 +158,7 @@ export class LiveTarget implements Target {
   }
 }
 
-/** Counts the writes without performing them. */
-export class DryRunTarget implements Target {
-  readonly counts: WriteCounts = { created: 0, dataSet: 0, aclSet: 0, deleted: 0, counterPairs: 0 };
-
-  async create(): Promise<void> {
-    this.counts.created += 1;
-  }
-
-  async setData(): Promise<void> {
-    this.counts.dataSet += 1;
-  }
-
-  async setAcl(): Promise<void> {
-    this.counts.aclSet += 1;
-  }
-
-  async delete(): Promise<void> {
-    this.counts.deleted += 1;
-  }
-
-  async advance(_path: string, pairs: number): Promise<void> {
-    this.counts.counterPairs += pairs;
-  }
-
-  async settled(): Promise<void> {}
-}
-
-function toCreateMode({ lifetime, ttlMs }: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): {
-  mode: CreateMode;
-  ttlMs?: number;
-} {
+function toCreateMode({ lifetime, ttlMs }: ZnodeType): { mode: CreateMode; ttlMs?: number } {
   if (lifetime === 'container') return { mode: 'container' };
   return lifetime === 'ttl' ? { mode: 'persistent_with_ttl', ttlMs } : { mode: 'persistent' };
 }
@@ -198,16 +170,6 @@ function createDeletePairs(path: string, count: number): TransactionPart[] {
   ]).flat();
 }
 
-async function orMissing(write: Promise<unknown>, missing: () => void): Promise<void> {
-  try {
-    await write;
-  } catch (error) {
-    if (codeOf(error) !== 'no_node') throw error;
-    missing();
-  }
-}
-
-function failedPath(error: unknown): string | undefined {
-  const facts = error instanceof Error && 'facts' in error ? (error.facts as { readonly path?: string }) : undefined;
-  return facts?.path === undefined || facts.path === '' ? undefined : facts.path;
+async function orMissing(write: Promise<Stat>, missing: () => void): Promise<void> {
+  if ((await write.catch(ignoreCodes('no_node'))) === undefined) missing();
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { backoffMs, codeOf } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
+import { codeOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import { ArchiveError } from '../archive-error.ts';
 import { listDirectory } from '../data-directory.ts';
 import type { ZnodeOrigin } from './lifetimes.ts';
@@ -27,16 +27,14 @@ const RETRY_BACKOFF = { baseMs: 100, factor: 2, ceilingMs: 2_000, jitter: 0.2 };
  *
  * @throws ArchiveError
  */
-export async function readZooKeeperFiles(directories: ZooKeeperDirectories): Promise<ZnodeOrigins> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await readOnce(directories);
-    } catch (error) {
+export function readZooKeeperFiles(directories: ZooKeeperDirectories): Promise<ZnodeOrigins> {
+  return retry(() => readOnce(directories), {
+    backoff: RETRY_BACKOFF,
+    onError(error, { failures }) {
       // The server may have purged a file during the read.
-      if (codeOf(error) !== 'ENOENT' || attempt === ATTEMPTS_MAX) throw error;
-    }
-    await sleep(backoffMs(RETRY_BACKOFF, attempt, Math.random));
-  }
+      if (codeOf(error) !== 'ENOENT' || failures === ATTEMPTS_MAX) throw error;
+    },
+  });
 }
 
 async function readOnce(directories: ZooKeeperDirectories): Promise<ZnodeOrigins> {

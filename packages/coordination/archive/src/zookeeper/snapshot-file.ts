@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { codeOf, messageOf } from '@reeve/base';
 import { aclList, type Reader } from '@reeve/wire';
@@ -24,7 +25,8 @@ export async function readSnapshotFile(file: string): Promise<Map<string, ZnodeO
     throw new ArchiveError({ code: 'format_unknown', file, what });
   }
   const raw = createReadStream(file, { highWaterMark: CHUNK_BYTES });
-  const chunks = file.endsWith('.gz') ? raw.pipe(createGunzip()) : raw;
+  // A failed pipeline destroys its last stream, whose reader gets the error.
+  const chunks = file.endsWith('.gz') ? pipeline(raw, createGunzip(), () => undefined) : raw;
   const stream = new ByteStream(chunks as AsyncIterable<Buffer>);
   try {
     return await new SnapshotFile(file, stream).read();

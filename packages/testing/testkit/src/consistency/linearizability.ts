@@ -27,7 +27,7 @@ export function checkLinearizable<State, Action, Answer>(
 ): Verdict<State, Action, Answer> {
   const facts = { model, initial: model.initial, configurationsMax: CONFIGURATIONS_MAX };
   let undecided: Operation<Action, Answer> | undefined;
-  for (const operations of byKey(history).values()) {
+  for (const operations of Map.groupBy(history, ({ key }) => key).values()) {
     const found = searchOrder(operations, facts);
     if (found.kind === 'impossible') {
       return { kind: 'violated', window: offendingWindow(operations, { ...facts, found }) };
@@ -35,16 +35,4 @@ export function checkLinearizable<State, Action, Answer>(
     if (found.kind === 'given_up') undecided ??= found.at;
   }
   return undecided === undefined ? { kind: 'linearizable' } : { kind: 'undecided', at: undecided };
-}
-
-function byKey<Action, Answer>(
-  history: readonly Operation<Action, Answer>[],
-): ReadonlyMap<string, readonly Operation<Action, Answer>[]> {
-  const parts = new Map<string, Operation<Action, Answer>[]>();
-  for (const operation of history) {
-    const part = parts.get(operation.key);
-    if (part === undefined) parts.set(operation.key, [operation]);
-    else part.push(operation);
-  }
-  return parts;
 }

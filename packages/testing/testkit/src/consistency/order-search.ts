@@ -143,10 +143,9 @@ class ConfigurationSet<State, Action, Answer> {
     const unanswered = done.filter((position) => this.#operations[position]?.answer === undefined);
     const answered = unanswered.length === 0 ? done : done.filter((position) => !unanswered.includes(position));
     const key = `${answered.join()} ${this.#model.describeState(state)}`;
-    const known = this.#unanswered.get(key);
-    if (known === undefined) this.#unanswered.set(key, [unanswered]);
-    else if (known.some((fewer) => fewer.every((position) => unanswered.includes(position)))) return;
-    else known.push(unanswered);
+    const known = this.#unanswered.getOrInsert(key, []);
+    if (known.some((fewer) => fewer.every((position) => unanswered.includes(position)))) return;
+    known.push(unanswered);
     this.all.push(configuration);
   }
 }

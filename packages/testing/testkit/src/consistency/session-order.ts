@@ -51,9 +51,7 @@ function knownWrites(history: readonly RegisterOperation[]) {
   }
   const writes = new Map<string, number[]>();
   for (const [zxid, { key }] of [...byZxid].sort(([a], [b]) => a - b)) {
-    const ofKey = writes.get(key);
-    if (ofKey === undefined) writes.set(key, [zxid]);
-    else ofKey.push(zxid);
+    writes.getOrInsert(key, []).push(zxid);
   }
   return { writes, faults };
 }

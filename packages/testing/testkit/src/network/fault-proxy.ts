@@ -28,12 +28,12 @@ export interface ProxyAddress {
 
 /** A TCP proxy that injects network faults between a client and a server on 127.0.0.1. */
 export class FaultProxy {
+  readonly port: number;
   readonly #target: number;
   readonly #host: string;
   readonly #pairs = new Set<Pair>();
   readonly #stalled = new Set<Direction>();
   #server: Server | undefined;
-  readonly #port: number;
   #delayMs = 0;
   #bytesPerSecond = Number.POSITIVE_INFINITY;
   #budget: () => number = () => Number.POSITIVE_INFINITY;
@@ -42,16 +42,12 @@ export class FaultProxy {
   constructor(targetPort: number, { host, port }: ProxyAddress) {
     this.#target = targetPort;
     this.#host = host;
-    this.#port = port;
-  }
-
-  get port(): number {
-    return this.#port;
+    this.port = port;
   }
 
   /** `host:port`, for a connect string. */
   get address(): string {
-    return `${this.#host}:${this.#port}`;
+    return `${this.#host}:${this.port}`;
   }
 
   /** The number of connections accepted so far. */
@@ -72,7 +68,7 @@ export class FaultProxy {
   /** Accepts connections. */
   async accept(): Promise<void> {
     if (this.#server !== undefined) return;
-    this.#server = createServer((client) => this.#admit(client)).listen(this.#port, this.#host);
+    this.#server = createServer((client) => this.#admit(client)).listen(this.port, this.#host);
     await once(this.#server, 'listening');
   }
 

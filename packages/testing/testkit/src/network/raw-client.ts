@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import {
-  type Acl,
   type ConnectReply,
   connectReply,
   connectRequest,
   errorName,
   FrameSplitter,
   NO_SESSION,
+  OPEN_ACL,
   type OpName,
   ops,
   Reader,
@@ -45,7 +45,6 @@ export interface Ticket {
   readonly password: Buffer;
 }
 
-const OPEN_ACL: readonly Acl[] = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 const lost: Answer = { error: 'lost', zxid: 0, body: Buffer.alloc(0), events: [] };
 const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 

@@ -4,6 +4,7 @@ import { freePort } from '../network/free-port.ts';
 import { thisBuild } from '../reeve-build.ts';
 import { TestkitError } from '../testkit-error.ts';
 import { type EngineOptions, EngineProcess } from './engine-process.ts';
+import { type Ensemble, type EnsembleOptions, startEnsemble } from './ensemble.ts';
 
 /** Where Debian's zookeeper and libzookeeper-java packages put their jars. */
 const JARS = '/usr/share/java';
@@ -89,4 +90,21 @@ export function zooKeeperCommand(
     main,
     configFile,
   ];
+}
+
+/** Caps the interval between repeated election notifications at one second. The default is one minute. */
+const NOTIFICATION_INTERVAL = 'zookeeper.fastleader.maxNotificationInterval=1000';
+
+/**
+ * Starts an Apache ZooKeeper ensemble that is stopped after the test file. Needs Java and Debian's `libzookeeper-java`.
+ *
+ * Members advertise their own `zoo.cfg` address for elections, which would bypass the fault proxies. The configuration
+ * therefore uses host names, and each member resolves them from its own hosts file.
+ *
+ * @throws TestkitError `not_installed`
+ */
+export async function startApacheEnsemble(options: EnsembleOptions = {}): Promise<Ensemble> {
+  const command = (configFile: string, hostsFile: string) =>
+    zooKeeperCommand(configFile, { properties: [`jdk.net.hosts.file=${hostsFile}`, NOTIFICATION_INTERVAL] });
+  return startEnsemble({ name: 'Apache ZooKeeper', peersBy: 'name', command }, options);
 }

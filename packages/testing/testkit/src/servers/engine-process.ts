@@ -32,14 +32,12 @@ export class EngineProcess implements Engine {
   readonly port: number;
   readonly #facts: EngineProcessOptions;
   readonly #directory = temporaryDirectory();
-  #command: EngineProcessOptions['command'];
   #process: TestProcess | undefined;
 
   constructor(facts: EngineProcessOptions) {
     this.name = facts.name;
     this.port = facts.port;
     this.#facts = facts;
-    this.#command = facts.command;
   }
 
   get address(): string {
@@ -56,11 +54,6 @@ export class EngineProcess implements Engine {
     return this.#process?.exited;
   }
 
-  /** Sets the command for later starts, to run another build on the same port and data. */
-  runBy(command: EngineProcessOptions['command']): void {
-    this.#command = command;
-  }
-
   async start(): Promise<void> {
     await this.launch();
     await this.serving();
@@ -68,7 +61,7 @@ export class EngineProcess implements Engine {
 
   /** Starts the process without waiting, because an ensemble member serves only once there is a quorum. */
   async launch(): Promise<void> {
-    this.#process = await startProcess(this.#command(this.#writeConfig()));
+    this.#process = await startProcess(this.#facts.command(this.#writeConfig()));
   }
 
   /** Waits until the server is serving, and returns the `Mode` that `srvr` reports. */

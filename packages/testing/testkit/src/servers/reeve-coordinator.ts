@@ -1,6 +1,7 @@
 import { freePort } from '../network/free-port.ts';
 import { reeveCommand } from '../reeve-build.ts';
 import { type EngineOptions, EngineProcess } from './engine-process.ts';
+import { type Ensemble, type EnsembleOptions, startEnsemble } from './ensemble.ts';
 
 /**
  * Starts a Reeve coordinator from the bundle. It is stopped after the test file.
@@ -25,4 +26,13 @@ export async function startReeveCoordinator(options: EngineOptions = {}): Promis
  */
 export function coordinatorCommand(configFile: string): readonly string[] {
   return reeveCommand(['coordinator', '--config', configFile]);
+}
+
+/**
+ * Starts an ensemble of Reeve coordinators from the bundle. It is stopped after the test file.
+ *
+ * @throws TestkitError `not_installed`
+ */
+export async function startReeveEnsemble(options: EnsembleOptions = {}): Promise<Ensemble> {
+  return startEnsemble({ name: 'Reeve', command: coordinatorCommand }, options);
 }

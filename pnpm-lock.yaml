@@ -660,9 +660,6 @@ importers:
       '@reeve/access':
         specifier: workspace:*
         version: link:../../packages/scheduling/access
-      '@reeve/admin':
-        specifier: workspace:*
-        version: link:../../packages/coordination/admin
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
@@ -1047,9 +1044,6 @@ importers:
       '@reeve/access':
         specifier: workspace:*
         version: link:../../packages/scheduling/access
-      '@reeve/admin':
-        specifier: workspace:*
-        version: link:../../packages/coordination/admin
       '@reeve/agent':
         specifier: workspace:*
         version: link:../agent

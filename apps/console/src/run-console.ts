@@ -95,7 +95,7 @@ export interface RunningConsole {
  * Starts the web console and the HTTP API for one namespace.
  *
  * @throws ReeveError `unreachable` if no coordinator is reachable
- * @throws HttpError if it cannot listen
+ * @throws ListenError if it cannot listen
  */
 export async function runConsole(options: ConsoleOptions): Promise<RunningConsole> {
   const { secret, notifyTo = [], tasksMax, logger, gateway, readCertificates } = options;

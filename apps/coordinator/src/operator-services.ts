@@ -1,4 +1,5 @@
-import { findHealthProblem, HttpError, type HttpService, loadMetrics, serveAdmin, serveMetrics } from '@reeve/admin';
+import { findHealthProblem, type HttpService, loadMetrics, serveAdmin, serveMetrics } from '@reeve/admin';
+import { ListenError } from '@reeve/base/http';
 import type { Coordinator, CoordinatorConfig } from '@reeve/server';
 import type { Logger } from 'pino';
 
@@ -17,7 +18,7 @@ export interface OperatorServices {
  * Starts the admin and metrics servers that are configured. As in ZooKeeper, a failure of the admin server is only
  * logged, but a failure of the metrics server is fatal.
  *
- * @throws HttpError if the metrics server cannot listen
+ * @throws ListenError if the metrics server cannot listen
  */
 export async function serveOperators(
   config: CoordinatorConfig,
@@ -47,7 +48,7 @@ async function warnIfUnavailable(serving: Promise<HttpService>, logger: Logger):
   try {
     return await serving;
   } catch (error) {
-    if (!(error instanceof HttpError)) throw error;
+    if (!(error instanceof ListenError)) throw error;
     logger.warn(
       { event: 'admin_server_unavailable', ...error.facts },
       `running without the admin server: ${error.message}`,

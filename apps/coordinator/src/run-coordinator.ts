@@ -66,7 +66,7 @@ export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'cred
 /**
  * Starts a coordinator. It installs no signal handlers, so call `stop` on SIGTERM.
  *
- * @throws CoordinatorError, ConfigError, AccessError, StorageError, SecurityError, ServerError or HttpError
+ * @throws CoordinatorError, ConfigError, AccessError, StorageError, SecurityError or ListenError
  *
  * @example
  * const coordinator = await runCoordinator({ dataDir: './data', port: 0, logger: pino() });

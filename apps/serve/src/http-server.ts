@@ -1,7 +1,7 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type RequestListener, type Server, type ServerResponse } from 'node:http';
 import { type Logger, messageOf } from '@reeve/base';
-import { closeServer, followCertificate, listenOn } from '@reeve/base/http';
+import { closeServer, followCertificate, ListenError, listenOn } from '@reeve/base/http';
 import { usageError } from '@reeve/command/cli-error';
 import { readPem } from '@reeve/command/input/tls-files';
 import type { Gateway } from '@reeve/console';
@@ -46,7 +46,7 @@ interface Answer {
 
 /**
  * Serves the one HTTP port. The supervisor answers `/healthz` and `/metrics` itself, so that both work while the
- * console is busy or down. @throws HttpError if it cannot listen; CliError `usage` for an unusable certificate
+ * console is busy or down. @throws ListenError if it cannot listen; CliError `usage` for an unusable certificate
  */
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
   const { host, port, certificate, service, logger } = options;
@@ -63,10 +63,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   };
   const server = certificate ? await createTlsServer(certificate, listener, logger) : createServer(LIMITS, listener);
   server.maxConnections = CONNECTIONS_MAX;
-  const boundPort = await listenOn(server, { host, port }).catch(async (error: unknown) => {
-    const { HttpError } = await import('@reeve/admin/http-error');
+  const boundPort = await listenOn(server, { host, port }).catch((error: unknown) => {
     const settings = { host: '--http-host or http.host', port: '--http-port or http.port' };
-    throw HttpError.ofListen(error, { host, port, idleMs: 0, settings });
+    throw new ListenError(error, { host, port, settings });
   });
   server.on('error', (error) => logger.debug({ reason: messageOf(error) }, 'cannot accept an HTTP connection'));
   const protocol = certificate ? 'https:' : 'http:';

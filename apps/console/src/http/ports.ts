@@ -1,4 +1,4 @@
-import { HttpError } from '@reeve/admin/http-error';
+import { ListenError } from '@reeve/base/http';
 import type { FastifyInstance } from 'fastify';
 import { Guard, type GuardOptions } from '../auth/guard.ts';
 import { createServer } from './api-server.ts';
@@ -14,7 +14,7 @@ interface Addresses {
 
 /** The main port of a console and, on request, the one with the API alone. */
 export interface Ports {
-  /** Returns the bound ports. @throws HttpError */
+  /** Returns the bound ports. @throws ListenError */
   listen(): Promise<{ readonly port: number; readonly apiPort?: number }>;
   close(): Promise<unknown>;
 }
@@ -50,7 +50,7 @@ async function listen(
   try {
     await app.listen({ port, host: host === '*' ? '::' : host });
   } catch (error) {
-    throw HttpError.ofListen(error, { host, port, idleMs: 0, settings });
+    throw new ListenError(error, { host, port, settings });
   }
   const address = app.server.address();
   return typeof address === 'object' && address !== null ? address.port : port;

@@ -2,7 +2,6 @@ import type { Logger } from '@reeve/base';
 import { type AdminConfig, type CoordinatorConfig, type CoordinatorReport, STATISTICS_ONLY } from '@reeve/server';
 import { commands, isPrivate, runCommand } from './commands.ts';
 import { answerHealth, findHealthProblem, HEALTH_PATH } from './health.ts';
-import type { HttpAddress } from './http-error.ts';
 import { type HttpAnswer, type HttpRequest, type HttpService, plain, serveHttp } from './http-service.ts';
 import { jsonText } from './json-text.ts';
 
@@ -12,7 +11,7 @@ type AdminOptions = AdminConfig & Pick<CoordinatorConfig, 'allowAnonymous'>;
  * Serves ZooKeeper's admin commands. `GET /commands` lists them, and `GET /commands/<name>` returns JSON.
  *
  * @param report returns the coordinator's current state
- * @throws HttpError if the server cannot listen
+ * @throws ListenError if the server cannot listen
  */
 export function serveAdmin(
   config: AdminOptions,
@@ -21,8 +20,7 @@ export function serveAdmin(
 ): Promise<HttpService> {
   const { host, port, idleMs } = config;
   const settings = { host: 'admin.serverAddress, --host', port: 'admin.serverPort, --admin-port' };
-  const address: HttpAddress = { host, port, idleMs, settings };
-  return serveHttp(address, (request) => answer(request, config, report), logger);
+  return serveHttp({ host, port, idleMs, settings }, (request) => answer(request, config, report), logger);
 }
 
 async function answer(

@@ -6,8 +6,8 @@ import {
   STATISTICS_WORDS,
 } from '@reeve/server';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
-import type { CommandFields } from './command-fields.ts';
 import { leader, observers, votingView, zabState } from './ensemble-commands.ts';
+import type { CommandFields } from './json-text.ts';
 import { signedId } from './json-text.ts';
 
 export interface AdminCommand {

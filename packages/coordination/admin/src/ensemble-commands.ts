@@ -1,6 +1,6 @@
 import { bracketIpv6 } from '@reeve/base';
 import type { CoordinatorReport, MemberAddress, MemberInfo, ObserverReport } from '@reeve/server';
-import type { CommandFields } from './command-fields.ts';
+import type { CommandFields } from './json-text.ts';
 
 type Address = { readonly host: string | undefined; readonly port: number } | undefined;
 

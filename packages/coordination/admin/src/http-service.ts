@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Logger, messageOf } from '@reeve/base';
-import { closeServer, listenOn } from '@reeve/base/http';
-import { type HttpAddress, HttpError } from './http-error.ts';
+import { closeServer, type ListenAddress, ListenError, listenOn } from '@reeve/base/http';
 
 /** Maximum concurrent connections. Only operators and scrapers connect. */
 const CONNECTIONS_MAX = 64;
@@ -11,6 +10,11 @@ const HEAD_MS_MAX = 10_000;
 const HEAD_CHECK_MS = 1_000;
 /** How long `stop` waits for responses in flight, in milliseconds. */
 const STOP_MS_MAX = 1_000;
+
+interface HttpAddress extends ListenAddress {
+  /** The idle timeout of a connection, in milliseconds. */
+  readonly idleMs: number;
+}
 
 /** A parsed request: its path and the first value of each query parameter. */
 export interface HttpRequest {
@@ -36,7 +40,7 @@ type HttpHandler = (parsed: HttpRequest) => Promise<HttpAnswer>;
 /**
  * Serves GET and HEAD requests with `handler`.
  *
- * @throws HttpError if the server cannot listen
+ * @throws ListenError if the server cannot listen
  */
 export async function serveHttp(address: HttpAddress, handler: HttpHandler, logger: Logger): Promise<HttpService> {
   // An import would also load the WebSocket client of Node.js, which takes megabytes.
@@ -50,7 +54,7 @@ export async function serveHttp(address: HttpAddress, handler: HttpHandler, logg
   // Without a `timeout` listener, Node destroys inactive sockets, including those that stop reading.
   server.setTimeout(address.idleMs);
   const port = await listenOn(server, address).catch((error: unknown) => {
-    throw HttpError.ofListen(error, address);
+    throw new ListenError(error, address);
   });
   server.on('error', (error) => {
     logger.warn(

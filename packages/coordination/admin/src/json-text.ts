@@ -1,5 +1,8 @@
 import type { SessionId } from '@reeve/wire';
 
+/** The response of a command, with the field names of ZooKeeper's Commands.java. */
+export type CommandFields = Readonly<Record<string, unknown>>;
+
 const { rawJSON } = JSON as JSON & { rawJSON(text: string): object };
 const keepDigits = (_key: string, value: unknown): unknown => (typeof value === 'bigint' ? rawJSON(`${value}`) : value);
 

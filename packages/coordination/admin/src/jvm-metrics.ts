@@ -1,5 +1,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
-import { Gauge, type Registry, Summary } from '@prometheus-io/client';
+import { Gauge, type Registry } from '@prometheus-io/client';
+import { PrecomputedSummary } from './precomputed-summary.ts';
 
 /** The Prometheus client's default metric for garbage collection time. */
 const COLLECTIONS = 'nodejs_gc_duration_seconds';
@@ -43,38 +44,19 @@ export function exportJavaNames(registry: Registry): void {
       },
     });
   }
-  new Collections(registry);
+  exportCollections(registry);
 }
 
 /** Re-exports the Prometheus client's garbage collection count and time. */
-class Collections extends Summary<'gc'> {
-  readonly #registry: Registry;
-
-  constructor(registry: Registry) {
-    super({
-      name: 'jvm_gc_collection_seconds',
-      help: 'Garbage collection time in seconds, by kind of collection (gc)',
-      labelNames: ['gc'],
-      registers: [registry],
-    });
-    this.#registry = registry;
-  }
-
-  override async get(): ReturnType<Summary<'gc'>['get']> {
-    const counted = await this.#registry.getSingleMetric(COLLECTIONS)?.get();
-    const values = (counted?.values ?? []).flatMap((one) => {
+function exportCollections(registry: Registry): void {
+  const name = 'jvm_gc_collection_seconds';
+  const help = 'Garbage collection time in seconds, by kind of collection (gc)';
+  new PrecomputedSummary({ name, help, labelNames: ['gc'], registers: [registry] }, async () => {
+    const counted = await registry.getSingleMetric(COLLECTIONS)?.get();
+    return (counted?.values ?? []).flatMap((one) => {
       const { metricName = '', labels, value } = one as typeof one & { readonly metricName?: string };
       const what = /_(?:sum|count)$/.exec(metricName)?.[0];
-      return what === undefined
-        ? []
-        : [{ metricName: `jvm_gc_collection_seconds${what}`, labels: { gc: labels.kind }, value }];
+      return what === undefined ? [] : [{ metricName: `${name}${what}`, labels: { gc: labels.kind }, value }];
     });
-    const about = {
-      name: 'jvm_gc_collection_seconds',
-      help: 'Garbage collection time in seconds, by kind of collection (gc)',
-      type: 'summary',
-      aggregator: 'sum',
-    };
-    return { ...about, values } as unknown as ReturnType<Summary<'gc'>['get']>;
-  }
+  });
 }

@@ -11,7 +11,7 @@ const IDLE_MS = 30_000;
  * Serves Prometheus metrics at `/metrics`, and the health check.
  *
  * @param report returns the coordinator's current state
- * @throws HttpError if the server cannot listen
+ * @throws ListenError if the server cannot listen
  */
 export async function serveMetrics(
   config: MetricsConfig,

@@ -1,7 +1,8 @@
-import { Counter, collectDefaultMetrics, Gauge, Registry, Summary } from '@prometheus-io/client';
+import { Counter, collectDefaultMetrics, Gauge, Registry } from '@prometheus-io/client';
 import { toExpirySample } from '@reeve/base/certificates';
 import type { CoordinatorReport, MonitorValue } from '@reeve/server';
 import { exportJavaNames } from './jvm-metrics.ts';
+import { PrecomputedSummary } from './precomputed-summary.ts';
 
 type Metric<K extends MonitorValue['kind']> = Extract<MonitorValue, { kind: K }>;
 
@@ -73,7 +74,14 @@ export class Metrics {
         },
       });
     } else if (metric.kind === 'summary') {
-      new PrecomputedSummary(about, () => this.#values.get(name) as Metric<'summary'>);
+      new PrecomputedSummary(about, async () => {
+        const { quantiles, sum, count } = this.#values.get(name) as Metric<'summary'>;
+        return [
+          ...quantiles.map(({ share, value }) => ({ labels: { quantile: share }, value })),
+          { metricName: `${name}_sum`, labels: {}, value: sum },
+          { metricName: `${name}_count`, labels: {}, value: count },
+        ];
+      });
     }
   }
 
@@ -93,28 +101,5 @@ export class Metrics {
         this.set(Object.fromEntries(texts().map(({ name, value }) => [name, value])), 1);
       },
     });
-  }
-}
-
-/** A summary backed by precomputed values. Observing each request in the library as well would slow the hot path. */
-class PrecomputedSummary extends Summary {
-  readonly #about: { readonly name: string; readonly help: string };
-  readonly #read: () => Metric<'summary'>;
-
-  constructor(about: { name: string; help: string; registers: Registry[] }, metric: () => Metric<'summary'>) {
-    super(about);
-    this.#about = about;
-    this.#read = metric;
-  }
-
-  override async get(): ReturnType<Summary['get']> {
-    const { name, help } = this.#about;
-    const { quantiles, sum, count } = this.#read();
-    const values = [
-      ...quantiles.map(({ share, value }) => ({ labels: { quantile: share }, value })),
-      { metricName: `${name}_sum`, labels: {}, value: sum },
-      { metricName: `${name}_count`, labels: {}, value: count },
-    ];
-    return { name, help, type: 'summary', values, aggregator: 'sum' } as unknown as ReturnType<Summary['get']>;
   }
 }

@@ -34,15 +34,10 @@ function toUserName({ scheme, id }: Identity): string {
   return scheme === 'digest' ? (id.split(':', 1)[0] ?? '') : id;
 }
 
-const LETTERS = [
-  [PERMISSIONS.create, 'c'],
-  [PERMISSIONS.delete, 'd'],
-  [PERMISSIONS.read, 'r'],
-  [PERMISSIONS.write, 'w'],
-  [PERMISSIONS.admin, 'a'],
-] as const;
+/** In ZooKeeper's order. Each is shown as its first letter. */
+const SHOWN_PERMISSIONS = ['create', 'delete', 'read', 'write', 'admin'] as const;
 
 function formatAclEntry({ perms, id }: Acl): string {
-  const granted = LETTERS.map(([bit, letter]) => ((perms & bit) === 0 ? '' : letter)).join('');
+  const granted = SHOWN_PERMISSIONS.map((name) => ((perms & PERMISSIONS[name]) === 0 ? '' : name[0])).join('');
   return `${id.scheme}:${id.id}:${granted}`;
 }

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { Logger } from '@reeve/base';
 import { Admission } from './admission.ts';
 import { ClientConnection } from './client-connection.ts';
@@ -5,7 +6,7 @@ import type { CoordinatorConfig } from './config/config.ts';
 import { type Accepted, Listener, type ListenerOptions } from './listener.ts';
 import type { Member } from './member.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
-import { openTlsAcceptor, type ReloadingAcceptor } from './security/reloading-acceptor.ts';
+import { openTlsAcceptor } from './security/tls-acceptor.ts';
 
 /** The open client ports. */
 export interface ClientListeners {
@@ -22,7 +23,7 @@ export interface ClientListenerOptions extends Pick<ListenerOptions, 'onBound'> 
 /**
  * Starts accepting clients. On failure, stops the member.
  *
- * @throws SecurityError or ServerError
+ * @throws SecurityError or ListenError
  */
 export async function openClientListeners(options: ClientListenerOptions): Promise<ClientListeners> {
   const { config, logger, member, onBound } = options;
@@ -33,21 +34,15 @@ export async function openClientListeners(options: ClientListenerOptions): Promi
   };
   const throttledLog = new RateLimitedLog(logger);
   const admission = new Admission({ config, throttledLog, totals: member.totals });
-  let secure: ReloadingAcceptor | undefined;
   try {
-    const tls = config.tls && { config: config.tls, logger, throttledLog };
-    secure = tls && (await openTlsAcceptor(tls, (socket, x509) => accept({ socket, x509 })));
-    const listener = new Listener({ config, throttledLog, admission, acceptor: secure?.acceptor, accept, onBound });
-    member.acceptor = secure?.acceptor;
+    const acceptSecure = (socket: Socket, x509: string | undefined) => accept({ socket, x509 });
+    const acceptor =
+      config.tls && (await openTlsAcceptor({ config: config.tls, logger, throttledLog, accept: acceptSecure }));
+    const listener = new Listener({ config, throttledLog, admission, acceptor, accept, onBound });
+    member.acceptor = acceptor;
     member.ports = await listener.listen();
-    return {
-      close() {
-        secure?.unwatch();
-        listener.stop();
-      },
-    };
+    return { close: () => listener.stop() };
   } catch (error) {
-    secure?.unwatch();
     await member.stop();
     throw error;
   }

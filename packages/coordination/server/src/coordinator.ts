@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { invariant, type Logger, messageOf, silent } from '@reeve/base';
+import { userName } from '@reeve/base/platform';
 import { sleep } from '@reeve/base/timers';
 import type { ClassifyWrite } from '@reeve/replica';
 import { type DirectoryLock, type Disk, lockDirectory, nodeDisk, type Recovered, unsyncedDisk } from '@reeve/storage';
 import type { AuditRecord } from './audit-record.ts';
 import type { CoordinatorConfig } from './config/config.ts';
-import { userName } from './monitoring/process-facts.ts';
 import type { CoordinatorReport } from './monitoring/report.ts';
 import { type Machine, thisMachine } from './pressure/machine.ts';
 import { type MemberEnvironment, type RunningMember, runMember } from './running-member.ts';
@@ -48,7 +48,7 @@ export interface CoordinatorOptions {
  * @throws AccessError if a port would be open without `allowAnonymous`
  * @throws StorageError if the directory is locked, unusable or corrupt
  * @throws SecurityError if keys, certificates or the JAAS file cannot be read
- * @throws ServerError if it cannot listen
+ * @throws ListenError if it cannot listen
  *
  * @example
  * const coordinator = await createServer(coordinatorConfig({ dataDirectory: './data', port: 0 }));

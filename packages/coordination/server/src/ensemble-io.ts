@@ -80,7 +80,7 @@ export class EnsembleIo {
    * Starts listening for other members.
    *
    * @param remembered the latest membership on disk, committed or not
-   * @throws ServerError if it cannot listen
+   * @throws ListenError if it cannot listen
    */
   async start(storage: Storage, remembered: Membership | undefined): Promise<void> {
     this.#storage = storage;

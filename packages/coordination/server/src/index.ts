@@ -10,9 +10,8 @@ export {
   type GivenConfig,
   type MetricsConfig,
 } from './config/config.ts';
-export { ConfigError, type ConfigFacts, type ConfigProblem } from './config/config-error.ts';
+export { ConfigError, type ConfigFacts, type ConfigProblem, type ConfigWarning } from './config/config-error.ts';
 export {
-  type ConfigWarning,
   parseZooCfg,
   parseZooCfgFiles,
   type ZooCfg,
@@ -21,15 +20,8 @@ export {
 } from './config/zoo-cfg.ts';
 export { type Coordinator, type CoordinatorOptions, createServer } from './coordinator.ts';
 export { type MonitorValue, monitorLines } from './monitoring/monitor-value.ts';
-export type { MemberInfo, ObserverReport, QuorumReport } from './monitoring/quorum-report.ts';
-export {
-  type ConfigurationReport,
-  type ConnectionReport,
-  CoordinatorReport,
-  type LatencyReport,
-  type ServerReport,
-  type SizeReport,
-} from './monitoring/report.ts';
+export type { MemberInfo, ObserverReport } from './monitoring/quorum-report.ts';
+export { type ConnectionReport, CoordinatorReport, type SizeReport } from './monitoring/report.ts';
 export type { EnsembleConfig, PeerSecurityConfig, PeerTlsConfig } from './peers/ensemble-config.ts';
 export type { LinkFacts } from './peers/link-traffic.ts';
 export { type MemberAddress, parseMemberAddress } from './peers/member-address.ts';
@@ -43,4 +35,3 @@ export {
   type TlsConfig,
 } from './security/security-config.ts';
 export { SecurityError, type SecurityFacts } from './security/security-error.ts';
-export { type ListenAddress, ServerError, type ServerFacts } from './server-error.ts';

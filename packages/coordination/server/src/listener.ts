@@ -1,13 +1,16 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type ListenAddress, ListenError, listenOn } from '@reeve/base/http';
 import { setTimeout } from '@reeve/base/timers';
 import type { Admission } from './admission.ts';
 import type { CoordinatorConfig } from './config/config.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
 import type { TlsAcceptor } from './security/tls-acceptor.ts';
-import { type ListenAddress, ServerError } from './server-error.ts';
 
 /** The first byte of a TLS handshake. No client protocol frame starts with it. */
 const TLS_HANDSHAKE = 0x16;
+
+const PLAIN_SETTINGS = { host: 'clientPortAddress, --host', port: 'clientPort, --port' };
+const SECURE_SETTINGS = { host: 'secureClientPortAddress, --host', port: 'secureClientPort, --port' };
 
 /** An accepted client, after any TLS handshake. */
 export interface Accepted {
@@ -45,18 +48,18 @@ export class Listener {
   /**
    * Starts listening and returns the bound ports.
    *
-   * @throws ServerError
+   * @throws ListenError
    */
   async listen(): Promise<Ports> {
     const { host, port, secureHost, securePort, portUnification } = this.#options.config;
     const first = portUnification === 'plain' ? this.#plain : this.#detectProtocol;
     try {
       return {
-        port: port === 'none' ? undefined : await this.#open({ host, port, setting: 'clientPort' }, first),
+        port: port === 'none' ? undefined : await this.#open({ host, port, settings: PLAIN_SETTINGS }, first),
         securePort:
           securePort === undefined
             ? undefined
-            : await this.#open({ host: secureHost, port: securePort, setting: 'secureClientPort' }, this.#secure),
+            : await this.#open({ host: secureHost, port: securePort, settings: SECURE_SETTINGS }, this.#secure),
       };
     } catch (error) {
       this.stop();
@@ -91,28 +94,23 @@ export class Listener {
     });
   };
 
-  #open(place: ListenAddress, take: (socket: Socket) => void): Promise<number> {
+  async #open(place: ListenAddress, take: (socket: Socket) => void): Promise<number> {
     const { admission, throttledLog } = this.#options;
     const server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
       if (admission.admits(socket)) take(socket);
     });
     this.#servers.push(server);
-    const { host, port } = place;
     const backlog = this.#options.config.unacceptedConnectionsMax;
-    return new Promise((resolve, reject) => {
-      server.once('error', (error) => reject(ServerError.ofListen(error, place)));
-      server.listen({ port, backlog, ...(host === '*' ? {} : { host }) }, () => {
-        const bound = server.address() as AddressInfo;
-        this.#options.onBound(`${bound.address}:${bound.port}`);
-        server.removeAllListeners('error');
-        server.on('error', ({ message: reason }) => {
-          throttledLog.warn(
-            { event: 'client_accept_failed', reason },
-            'cannot accept a connection; others are not affected',
-          );
-        });
-        resolve(bound.port);
-      });
+    const port = await listenOn(server, { ...place, backlog }).catch((error) => {
+      throw new ListenError(error, place);
     });
+    this.#options.onBound(`${(server.address() as AddressInfo).address}:${port}`);
+    server.on('error', ({ message: reason }) => {
+      throttledLog.warn(
+        { event: 'client_accept_failed', reason },
+        'cannot accept a connection; others are not affected',
+      );
+    });
+    return port;
   }
 }

@@ -119,7 +119,7 @@ export class Member implements LogListener, ConnectionHost {
   /**
    * Starts the member after recovery.
    *
-   * @throws ServerError if it cannot listen for other members
+   * @throws ListenError if it cannot listen for other members
    */
   async start(storage: Storage): Promise<void> {
     this.#storage = storage;

@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { Logger } from '@reeve/base';
+import { userName } from '@reeve/base/platform';
 import { type ClassifyWrite, keyNameHashes, Replica, type ReplicaOptions, replicaDefaults } from '@reeve/replica';
 import {
   type Disk,
@@ -20,7 +21,6 @@ import type { DisputeCounter } from './ensemble-io.ts';
 import { readLineage } from './lineage-file.ts';
 import type { Ports } from './listener.ts';
 import { Member } from './member.ts';
-import { userName } from './monitoring/process-facts.ts';
 import type { CoordinatorReport } from './monitoring/report.ts';
 import { StorageStatistics } from './monitoring/storage-statistics.ts';
 import { formatMemberAddress, parseMemberAddress } from './peers/member-address.ts';
@@ -59,7 +59,7 @@ export interface RunningMember {
 /**
  * Recovers the state from disk, then accepts members and clients.
  *
- * @throws StorageError, SecurityError or ServerError
+ * @throws StorageError, SecurityError or ListenError
  */
 export async function runMember(
   config: CoordinatorConfig,

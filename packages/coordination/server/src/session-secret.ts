@@ -1,8 +1,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from 'node:fs';
-import { open, readFile, rename } from 'node:fs/promises';
+import { renameSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf, messageOf } from '@reeve/base';
+import { ignoreCodes, messageOf } from '@reeve/base';
 import { SESSION_SECRET_FILE, StorageError } from '@reeve/storage';
 import { type SessionId, sessionIdOf } from '@reeve/wire';
 
@@ -16,50 +16,20 @@ const PASSWORD_BYTES = 16;
 export async function sessionSecret(directory: string): Promise<Buffer> {
   const path = join(directory, SESSION_SECRET_FILE);
   try {
-    return (await readSecret(path)) ?? (await createSecret(path));
+    const known = await readFile(path).catch(ignoreCodes('ENOENT'));
+    if (known?.length === SECRET_BYTES) return known;
+    const fresh = randomBytes(SECRET_BYTES);
+    replaceSessionSecret(directory, fresh);
+    return fresh;
   } catch (error) {
     throw new StorageError({ code: 'directory_unusable', directory, reason: messageOf(error) }, { cause: error });
   }
 }
 
-async function readSecret(path: string): Promise<Buffer | undefined> {
-  try {
-    const known = await readFile(path);
-    return known.length === SECRET_BYTES ? known : undefined;
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  }
-}
-
-async function createSecret(path: string): Promise<Buffer> {
-  const fresh = randomBytes(SECRET_BYTES);
-  await writeDurably(path, fresh);
-  return fresh;
-}
-
-async function writeDurably(path: string, bytes: Buffer): Promise<void> {
-  const temporary = `${path}.tmp`;
-  const file = await open(temporary, 'w', 0o600);
-  try {
-    await file.writeFile(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(temporary, path);
-}
-
-/** Durably stores the leader's key, so that a session can be resumed on any member. */
+/** Durably stores a key. A learner stores the leader's, so that a session can be resumed on any member. */
 export function replaceSessionSecret(directory: string, secret: Buffer): void {
   const path = join(directory, SESSION_SECRET_FILE);
-  const fd = openSync(`${path}.tmp`, 'w', 0o600);
-  try {
-    writeFileSync(fd, secret);
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
+  writeFileSync(`${path}.tmp`, secret, { mode: 0o600, flush: true });
   renameSync(`${path}.tmp`, path);
 }
 

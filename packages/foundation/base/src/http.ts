@@ -2,15 +2,56 @@ import { timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { Server as TlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Server as TcpServer } from 'node:net';
 import { withTimeout } from './async/async.ts';
+import { CodedError, codeOf, messageOf } from './errors.ts';
 
-/** Starts a server, and returns its port. The host `*` means all interfaces, and the port 0 any free one. */
+/** Where a server listens. */
+export interface ListenAddress {
+  /** `*` means all interfaces. */
+  readonly host: string;
+  /** 0 means any free port. */
+  readonly port: number;
+  /** The names of the host and port settings, for error messages. */
+  readonly settings: { readonly host: string; readonly port: string };
+}
+
+interface ListenFacts {
+  readonly code: 'port_in_use' | 'port_forbidden' | 'address_unknown' | 'cannot_listen';
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A server cannot listen on its address. */
+export class ListenError extends CodedError<ListenFacts> {
+  /** @param cause the error of `listen` */
+  constructor(cause: unknown, address: ListenAddress) {
+    const [code, reason] = explainListenError(cause, address);
+    const { host, port } = address;
+    super({ code, host, port }, `Cannot listen on ${host}:${port}: ${reason}`, { cause });
+  }
+}
+
+function explainListenError(error: unknown, { host, settings }: ListenAddress): [ListenFacts['code'], string] {
+  switch (codeOf(error)) {
+    case 'EADDRINUSE':
+      return ['port_in_use', `the port is in use. Stop the other process or choose another port (${settings.port}).`];
+    case 'EACCES':
+      return ['port_forbidden', `permission denied. Choose a port above 1023 (${settings.port}).`];
+    case 'EADDRNOTAVAIL':
+    case 'ENOTFOUND':
+      return ['address_unknown', `${host} is not an address of this machine. Correct the setting (${settings.host}).`];
+    default:
+      return ['cannot_listen', messageOf(error)];
+  }
+}
+
+/** Starts a server, and returns its port. */
 export async function listenOn(
-  server: Server,
-  { host, port }: { readonly host: string; readonly port: number },
+  server: TcpServer,
+  { host, port, backlog }: Omit<ListenAddress, 'settings'> & { readonly backlog?: number },
 ): Promise<number> {
-  await once(server.listen({ port, ...(host !== '*' && { host }) }), 'listening');
+  await once(server.listen({ port, backlog, ...(host !== '*' && { host }) }), 'listening');
   return (server.address() as AddressInfo).port;
 }
 

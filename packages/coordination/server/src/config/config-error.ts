@@ -14,6 +14,18 @@ export interface ConfigProblem {
   readonly allowed: string;
 }
 
+/** A non-fatal problem in a configuration file. */
+export interface ConfigWarning {
+  readonly key: string;
+  readonly line: number;
+  readonly message: string;
+}
+
+/** Describes a key that the file must have. */
+export function missingKey(key: string, allowed: string): ConfigProblem {
+  return { key, value: '', line: 0, allowed };
+}
+
 /** All errors in a configuration file. */
 export interface ConfigFacts {
   readonly code: 'config_invalid';

@@ -1,4 +1,4 @@
-import { integer, type KeySpec, oneOf, text, trueOrFalse } from './key-spec.ts';
+import { anything, integer, type KeySpec, oneOf, text, trueOrFalse } from './key-spec.ts';
 
 const INT_MIN = -0x80000000;
 const INT_MAX = 0x7fffffff;
@@ -8,9 +8,11 @@ const positive = integer('', 1, INT_MAX);
 const ticks = integer('ticks', 1, INT_MAX);
 const ms = integer('milliseconds', -1, INT_MAX);
 const className = text('must be a Java class name');
+const unchecked = anything('any value is accepted');
 
-/** Tuning of ZooKeeper's quorum protocol. */
-const ensemble = {
+/** Valid zoo.cfg keys that have no effect in Reeve. Their values are still validated. */
+export const ignoredKeys: Readonly<Record<string, KeySpec<unknown>>> = {
+  // Tuning of ZooKeeper's quorum protocol.
   connectToLearnerMasterLimit: ticks,
   syncEnabled: trueOrFalse,
   'observer.syncEnabled': trueOrFalse,
@@ -45,10 +47,8 @@ const ensemble = {
   // A standalone ZooKeeper server ignores these too.
   localSessionsEnabled: trueOrFalse,
   localSessionsUpgradingEnabled: trueOrFalse,
-} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** ZooKeeper's threads, queues and caches. */
-const internals = {
+  // ZooKeeper's threads, queues and caches.
   'nio.numSelectorThreads': positive,
   'nio.numWorkerThreads': count,
   'nio.directBufferBytes': count,
@@ -75,10 +75,8 @@ const internals = {
   'jvm.pause.monitor': trueOrFalse,
   // TCP keep-alive is always on.
   clientTcpKeepAlive: trueOrFalse,
-} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Log batching. Reeve syncs as soon as possible, with all entries that have arrived. */
-const storage = {
+  // Log batching. Reeve syncs as soon as possible, with all entries that have arrived.
   flushDelay: ms,
   maxWriteQueuePollTime: ms,
   maxBatchSize: count,
@@ -90,10 +88,8 @@ const storage = {
   emulate353TTLNodes: trueOrFalse,
   'jute.maxbuffer.extrasize': count,
   'znode.container.maxPerMinute': positive,
-} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Request throttling. Reeve's queues are always bounded, and are dropped with their connection. */
-const throttling = {
+  // Request throttling. Reeve's queues are always bounded, and are dropped with their connection.
   requestThrottleStallTime: ms,
   request_throttle_stall_time: ms,
   requestThrottleDropStale: trueOrFalse,
@@ -105,22 +101,29 @@ const throttling = {
   'request_throttler.shutdownTimeout': ms,
   largeRequestMaxBytes: positive,
   largeRequestThreshold: number,
-} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Keys from ZooKeeper's guide that have no effect on their own in ZooKeeper's zoo.cfg either. */
-const documentedOnly = {
+  // Keys from ZooKeeper's guide that have no effect on their own in ZooKeeper's zoo.cfg either.
   authProvider: className,
   ensembleAuthName: text('must be a comma-separated list of names'),
   'outstandingHandshake.limit': number,
   'fips-mode': trueOrFalse,
   'kerberos.canonicalizeHostNames': trueOrFalse,
-} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Valid zoo.cfg keys that have no effect in Reeve. Their values are still validated. */
-export const ignoredKeys: Readonly<Record<string, KeySpec<unknown>>> = {
-  ...ensemble,
-  ...internals,
-  ...storage,
-  ...throttling,
-  ...documentedOnly,
+  // The admin server, metrics and auditing.
+  'admin.httpVersion': unchecked,
+  'admin.needClientAuth': unchecked,
+  'metricsProvider.numWorkerThreads': unchecked,
+  'metricsProvider.maxQueueSize': unchecked,
+  'metricsProvider.workerShutdownTimeoutMs': unchecked,
+  'audit.impl.class': unchecked,
+
+  // Security.
+  'ssl.hostnameVerification': unchecked,
+  'ssl.clientHostnameVerification': unchecked,
+  'ssl.allowReverseDnsLookup': unchecked,
+  'netty.server.earlyDropSecureConnectionHandshakes': unchecked,
+  requireClientAuthScheme: unchecked,
+  jaasLoginRenew: unchecked,
+  'kerberos.removeHostFromPrincipal': unchecked,
+  'kerberos.removeRealmFromPrincipal': unchecked,
 };

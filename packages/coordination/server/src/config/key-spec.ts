@@ -10,7 +10,8 @@ export interface KeySpec<T> {
   remark?(value: T): string | undefined;
 }
 
-export type KeyValue<Row> = Row extends KeySpec<infer T> ? T : never;
+/** The parsed values of a table of keys. */
+export type KeyValues<Keys> = { -readonly [K in keyof Keys]?: Keys[K] extends KeySpec<infer T> ? T : never };
 
 /** A key with a custom parser. */
 export function key<T>(read: (text: string) => T | undefined, allowed: string): KeySpec<T> {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { STORAGE_DEFAULTS } from '@reeve/storage';
 import { ADMIN_DEFAULTS, type CoordinatorConfig } from './config.ts';
-import { integer, type KeyValue, key, oneOf, ownAddress, text, trueOrFalse } from './key-spec.ts';
+import { anything, integer, type KeyValues, key, oneOf, ownAddress, text, trueOrFalse } from './key-spec.ts';
 import { withoutSecrets } from './properties.ts';
 
 const PROVIDERS = {
@@ -26,6 +26,10 @@ export const operatorKeys = {
   ),
   'admin.idleTimeout': integer('milliseconds', 1, 0x7fffffff),
   'admin.forceHttps': oneOf(['false'], 'must be false: the admin server does not support HTTPS'),
+  'admin.portUnification': {
+    ...anything('any value is accepted'),
+    remark: (value: string) => (value === 'true' ? 'ignored: the admin server does not support HTTPS' : undefined),
+  },
   'metricsProvider.className': oneOf(
     Object.keys(PROVIDERS) as ProviderName[],
     `must be one of ${Object.keys(PROVIDERS).join(', ')}`,
@@ -44,19 +48,11 @@ export const operatorKeys = {
   'autopurge.purgeInterval': integer('hours (0 disables purging; any other value purges after each snapshot)', 0),
 } as const;
 
-type OperatorValues = {
-  readonly [K in keyof typeof operatorKeys]?: KeyValue<(typeof operatorKeys)[K]>;
-} & { readonly dataDir?: string; readonly dataLogDir?: string; readonly allowAnonymous?: 'yes' | 'no' };
-
-/** Valid operations keys that have no effect in Reeve. */
-export const OPERATOR_KEYS_WITHOUT_EFFECT: readonly string[] = [
-  'admin.httpVersion',
-  'admin.needClientAuth',
-  'metricsProvider.numWorkerThreads',
-  'metricsProvider.maxQueueSize',
-  'metricsProvider.workerShutdownTimeoutMs',
-  'audit.impl.class',
-];
+type OperatorValues = KeyValues<typeof operatorKeys> & {
+  readonly dataDir?: string;
+  readonly dataLogDir?: string;
+  readonly allowAnonymous?: 'yes' | 'no';
+};
 
 type OperatorConfig = Pick<
   CoordinatorConfig,

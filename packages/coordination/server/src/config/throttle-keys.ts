@@ -1,6 +1,6 @@
 import type { ConnectThrottleSettings } from '../connect-throttle.ts';
-import type { CoordinatorConfig } from './config.ts';
-import { fraction, integer, type KeyValue, trueOrFalse } from './key-spec.ts';
+import type { GivenConfig } from './config.ts';
+import { fraction, integer, type KeyValues, trueOrFalse } from './key-spec.ts';
 
 const INT_MAX = 0x7fffffff;
 const requests = integer('requests (0: no limit)', 0, INT_MAX);
@@ -42,19 +42,11 @@ export const throttleKeys = {
   clientPortListenBacklog: integer('connections (-1: the default)', -1, 65_535),
 } as const;
 
-type ThrottleValues = {
-  readonly [K in keyof typeof throttleKeys]?: KeyValue<(typeof throttleKeys)[K]>;
-};
-
-type ThrottleConfig = {
-  readonly [K in 'writesMax' | 'requestsMax' | 'requestWaitMsMax' | 'connectThrottle' | 'unacceptedConnectionsMax']:
-    | CoordinatorConfig[K]
-    | undefined;
-};
+type ThrottleValues = KeyValues<typeof throttleKeys>;
 
 const DEFAULT_WEIGHTS = { new: 3, local: 1, renewal: 2 } as const;
 
-export function throttleConfig(values: ThrottleValues): ThrottleConfig {
+export function throttleConfig(values: ThrottleValues): Omit<GivenConfig, 'dataDirectory'> {
   const backlog = values.clientPortListenBacklog ?? -1;
   return {
     writesMax: values.globalOutstandingLimit,

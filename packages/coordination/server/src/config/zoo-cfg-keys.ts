@@ -1,26 +1,12 @@
 import { validatePath } from '@reeve/wire';
 import { ensembleKeys } from '../peers/ensemble-keys.ts';
-import { SECURITY_KEYS_WITHOUT_EFFECT, securityKeys } from '../security/security-keys.ts';
-import { ignoredKeys } from './ignored-keys.ts';
-import {
-  anything,
-  choice,
-  integer,
-  type KeySpec,
-  key,
-  list,
-  oneOf,
-  ownAddress,
-  text,
-  trueOrFalse,
-} from './key-spec.ts';
-import { OPERATOR_KEYS_WITHOUT_EFFECT, operatorKeys } from './operator-keys.ts';
+import { securityKeys } from '../security/security-keys.ts';
+import { choice, integer, key, list, oneOf, ownAddress, text, trueOrFalse } from './key-spec.ts';
+import { operatorKeys } from './operator-keys.ts';
 import { throttleKeys } from './throttle-keys.ts';
 
 /** The allowed range of the log segment size. */
 export const SEGMENT_KILOBYTES = { min: 64, max: 1024 * 1024 } as const;
-
-const ignored = anything('any value is accepted');
 
 /** Maps Java's names of digest algorithms to OpenSSL's. */
 const DIGEST_ALGORITHMS = {
@@ -90,15 +76,3 @@ export const supportedKeys = {
 } as const;
 
 export type SupportedKey = keyof typeof supportedKeys;
-
-/** Valid zoo.cfg keys that have no effect in Reeve. */
-export const keysWithoutEffect: Readonly<Record<string, KeySpec<unknown>>> = {
-  ...Object.fromEntries(OPERATOR_KEYS_WITHOUT_EFFECT.map((name) => [name, ignored])),
-  ...Object.fromEntries(SECURITY_KEYS_WITHOUT_EFFECT.map((name) => [name, ignored])),
-  ...ignoredKeys,
-};
-
-/** Settings that request an unsupported feature. They log a warning and are otherwise ignored. */
-export const UNSUPPORTED_SETTINGS: Readonly<Record<string, { readonly value: string; readonly message: string }>> = {
-  'admin.portUnification': { value: 'true', message: 'ignored: the admin server does not support HTTPS' },
-};

@@ -4,26 +4,14 @@ import { type EnsembleSettings, ensembleSettings } from '../peers/ensemble-setti
 import { type ConfigLine, type ReadText, readText, type ServerLine, serverLine } from '../peers/server-lines.ts';
 import { identityWarning, PrefixedKeys, securityProblems, securitySettings } from '../security/security-keys.ts';
 import { type CoordinatorConfig, coordinatorConfig } from './config.ts';
-import { ConfigError, type ConfigProblem } from './config-error.ts';
-import type { KeySpec, KeyValue } from './key-spec.ts';
+import { ConfigError, type ConfigProblem, type ConfigWarning, missingKey } from './config-error.ts';
+import { ignoredKeys } from './ignored-keys.ts';
+import type { KeySpec, KeyValues } from './key-spec.ts';
 import { operatorConfig } from './operator-keys.ts';
 import { findValueMistake, type PropertyLine, propertyLines } from './properties.ts';
 import { redactKey } from './secret-keys.ts';
 import { throttleConfig } from './throttle-keys.ts';
-import {
-  keysWithoutEffect,
-  SEGMENT_KILOBYTES,
-  type SupportedKey,
-  supportedKeys,
-  UNSUPPORTED_SETTINGS,
-} from './zoo-cfg-keys.ts';
-
-/** A non-fatal problem in a configuration file. */
-export interface ConfigWarning {
-  readonly key: string;
-  readonly line: number;
-  readonly message: string;
-}
+import { SEGMENT_KILOBYTES, type SupportedKey, supportedKeys } from './zoo-cfg-keys.ts';
 
 export interface ZooCfg {
   readonly config: CoordinatorConfig;
@@ -39,7 +27,7 @@ export interface ZooCfgOptions {
   readonly read?: ReadText;
 }
 
-type Values = { -readonly [K in SupportedKey]?: KeyValue<(typeof supportedKeys)[K]> };
+type Values = KeyValues<typeof supportedKeys>;
 
 /**
  * Parses a ZooKeeper configuration file. Keys may have the `zookeeper.` prefix of their Java system properties.
@@ -49,8 +37,7 @@ type Values = { -readonly [K in SupportedKey]?: KeyValue<(typeof supportedKeys)[
  */
 export function parseZooCfg(text: string, file: string, options: ZooCfgOptions = {}): ZooCfg {
   const { jaasFile, allowAnonymous, read = readText } = options;
-  const parser = new ZooCfgParser();
-  for (const line of lastOfEach(propertyLines(text), parser.warnings)) parser.take(line);
+  const parser = new ZooCfgParser(text);
   parser.takeDynamic(read);
   // As in ZooKeeper, 0 disables the secure port, so no key store is required.
   if (parser.values.secureClientPort === 0) delete parser.values.secureClientPort;
@@ -89,8 +76,7 @@ export interface ZooCfgFiles {
  * @throws ConfigError
  */
 export function parseZooCfgFiles(text: string, file: string): ZooCfgFiles {
-  const parser = new ZooCfgParser();
-  for (const line of lastOfEach(propertyLines(text), parser.warnings)) parser.take(line);
+  const parser = new ZooCfgParser(text);
   const { problems, values, servers } = parser;
   const { dataDir, dataLogDir, dynamicConfigFile } = values;
   if (problems.length > 0) throw new ConfigError(file, problems);
@@ -120,7 +106,7 @@ function lastOfEach(lines: readonly PropertyLine[], warnings: ConfigWarning[]): 
 const MEMBER_KEY = /^(server|group|weight)\.\d+$/;
 
 function missingKeyProblem(key: 'dataDir' | 'clientPort'): ConfigProblem {
-  return { key, value: '', line: 0, allowed: supportedKeys[key].allowed };
+  return missingKey(key, supportedKeys[key].allowed);
 }
 
 function checkSessionTimeoutRange(
@@ -142,14 +128,17 @@ class ZooCfgParser {
   /** The version of the membership: the zxid of the last reconfiguration. */
   version = 0;
 
-  take(line: PropertyLine): void {
+  constructor(text: string) {
+    for (const line of lastOfEach(propertyLines(text), this.warnings)) this.#take(line);
+  }
+
+  #take(line: PropertyLine): void {
     const { key, fault } = line;
     if (fault !== undefined) this.#addProblem(line, fault);
-    else if (key in supportedKeys) this.#supported(key as SupportedKey, line);
+    else if (Object.hasOwn(supportedKeys, key)) this.#supported(key as SupportedKey, line);
     else if (/^server\.\d+$/.test(key)) this.#server(line);
     else if (/^(group|weight)\.\d+$/.test(key)) this.weights.push(line);
-    else if (key in UNSUPPORTED_SETTINGS) this.#unsupported(line);
-    else if (key in keysWithoutEffect) this.#ignored(line);
+    else if (Object.hasOwn(ignoredKeys, key)) this.#ignored(line);
     else this.#open(line);
   }
 
@@ -167,9 +156,8 @@ class ZooCfgParser {
   }
 
   #dynamic(line: ConfigLine): void {
-    const isKnown = /^(server|group|weight)\.\d+$/.test(line.key);
     const version = /^[0-9a-f]{1,14}$/i.test(line.value) ? Number.parseInt(line.value, 16) : undefined;
-    if (isKnown) this.take(line);
+    if (MEMBER_KEY.test(line.key)) this.#take(line);
     else if (line.key === 'version' && version !== undefined) this.version = version;
     else if (line.key === 'version') this.problems.push({ ...line, allowed: 'must be a hexadecimal number' });
     else this.problems.push({ ...line, allowed: 'not allowed in the dynamic configuration file; move it to zoo.cfg' });
@@ -185,7 +173,7 @@ class ZooCfgParser {
   }
 
   #ignored(line: ConfigLine): void {
-    const row = keysWithoutEffect[line.key];
+    const row = ignoredKeys[line.key];
     if (row !== undefined && row.read(line.value) === undefined) this.#addProblem(line, row.allowed);
   }
 
@@ -193,11 +181,6 @@ class ZooCfgParser {
     const server = serverLine(line);
     if ('allowed' in server) this.#addProblem(line, server.allowed);
     else this.servers.push(server);
-  }
-
-  #unsupported({ key, value, line }: ConfigLine): void {
-    const gap = UNSUPPORTED_SETTINGS[key];
-    if (gap?.value === value) this.warnings.push({ key, line, message: gap.message });
   }
 
   #open(line: ConfigLine): void {
@@ -213,11 +196,7 @@ class ZooCfgParser {
 
   #unknown({ key: written, line }: ConfigLine): void {
     const key = redactKey(written);
-    const similar = nearest(key, [
-      ...Object.keys(supportedKeys),
-      ...Object.keys(UNSUPPORTED_SETTINGS),
-      ...Object.keys(keysWithoutEffect),
-    ]);
+    const similar = nearest(key, Object.keys({ ...supportedKeys, ...ignoredKeys }));
     const hint = similar === undefined ? '' : `; did you mean ${similar}?`;
     this.warnings.push({ key, line, message: `unknown key ${key}, ignored${hint}` });
   }

@@ -1,4 +1,4 @@
-import { formatZxid, unreachable } from '@reeve/base';
+import { formatZxid } from '@reeve/base';
 import { isExpiring } from '@reeve/base/certificates';
 import { isDisputed } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
@@ -7,30 +7,40 @@ import { STATISTICS_ONLY, STATISTICS_WORDS } from '../security/access-policy.ts'
 import { monitorLines } from './monitor-value.ts';
 import type { ConnectionReport, CoordinatorReport, EnsembleReport, SizeReport } from './report.ts';
 
-const WORDS = [
-  'cmpr',
-  'conf',
-  'cons',
-  'crst',
-  'dirs',
-  'dump',
-  'envi',
-  'gtmk',
-  'hash',
-  'isro',
-  'mntr',
-  'ruok',
-  'srst',
-  'srvr',
-  'stat',
-  'stmk',
-  'wchc',
-  'wchp',
-  'wchs',
-] as const;
+/** The response to each word. */
+const ANSWERS = {
+  cmpr: comparison,
+  conf: configuration,
+  cons: (report) => `${report.connections().map(formatFull).join('\n')}\n\n`,
+  crst: (report) => {
+    report.resetConnections();
+    return 'Connection stats reset.\n';
+  },
+  dirs: directories,
+  dump,
+  envi: (report) => lines(['Environment:', ...toSettings(report.environment())]),
+  gtmk: (report) => String(report.traceMask),
+  // ZooKeeper lists its own kind of digest here. Reeve's are in `cmpr`.
+  hash: () => '',
+  isro: readOnly,
+  mntr: monitor,
+  ruok: () => 'imok',
+  srst: (report) => {
+    report.resetServer();
+    return 'Server stats reset.\n';
+  },
+  srvr: (report) => server(report, []),
+  stat: (report) => server(report, ['Clients:', ...report.connections().map(formatBrief), '']),
+  stmk: setTraceMask,
+  wchc: (report) => grouped([...report.watchesBySession()].map(([id, paths]) => [hexId(id), paths])),
+  wchp: (report) => grouped([...report.watchesByPath()].map(([path, sessions]) => [path, sessions.map(hexId)])),
+  wchs: watchSummary,
+} satisfies Record<string, Answer>;
+
+type Answer = (report: CoordinatorReport, argument: Buffer) => string | Promise<string>;
 
 /** A supported four-letter word. It arrives instead of the first frame, and its response is plain text. */
-type FourLetterWord = (typeof WORDS)[number];
+type FourLetterWord = keyof typeof ANSWERS;
 
 /** A four-letter word and its argument. */
 export interface WordRequest {
@@ -51,9 +61,8 @@ const MASK_BYTES = 8;
  */
 export function fourLetterWord(bytes: Buffer): WordRequest | 'more' | 'none' {
   if (bytes.length < WORD_BYTES) return 'more';
-  const text = bytes.toString('latin1', 0, WORD_BYTES);
-  const word = WORDS.find((known) => known === text);
-  if (word === undefined) return 'none';
+  const word = bytes.toString('latin1', 0, WORD_BYTES) as FourLetterWord;
+  if (!Object.hasOwn(ANSWERS, word)) return 'none';
   const argument = bytes.subarray(WORD_BYTES);
   return word === 'stmk' && argument.length < MASK_BYTES ? 'more' : { word, argument };
 }
@@ -83,56 +92,7 @@ export async function answer(
   if (!report.isServing && !AVAILABLE_WITHOUT_QUORUM.has(word)) {
     return NOT_SERVING + formatShortages(report) + blocked + (word === 'srvr' ? formatSynchronization(report) : '');
   }
-  return word === 'stmk' ? setTraceMask(report, argument) : (await compose(word, report)) + blocked;
-}
-
-function compose(word: Exclude<FourLetterWord, 'stmk'>, report: CoordinatorReport): string | Promise<string> {
-  switch (word) {
-    case 'ruok':
-      return 'imok';
-    case 'isro':
-      return readOnly(report);
-    case 'gtmk':
-      return String(report.traceMask);
-    case 'srvr':
-      return server(report, []);
-    case 'stat':
-      return server(report, ['Clients:', ...report.connections().map(formatBrief), '']);
-    case 'mntr':
-      return monitor(report);
-    case 'cmpr':
-      return comparison(report);
-    case 'conf':
-      return configuration(report);
-    case 'cons':
-      return `${report.connections().map(formatFull).join('\n')}\n\n`;
-    case 'dirs':
-      return directories(report);
-    case 'envi':
-      return lines([
-        'Environment:',
-        ...Object.entries(report.environment()).map(([name, value]) => `${name}=${value}`),
-      ]);
-    case 'dump':
-      return dump(report);
-    case 'hash':
-      // ZooKeeper lists its own kind of digest here. Reeve's are in `cmpr`.
-      return '';
-    case 'wchs':
-      return watchSummary(report);
-    case 'wchc':
-      return grouped([...report.watchesBySession()].map(([id, paths]) => [hexId(id), paths]));
-    case 'wchp':
-      return grouped([...report.watchesByPath()].map(([path, sessions]) => [path, sessions.map(hexId)]));
-    case 'srst':
-      report.resetServer();
-      return 'Server stats reset.\n';
-    case 'crst':
-      report.resetConnections();
-      return 'Connection stats reset.\n';
-    default:
-      return unreachable(word);
-  }
+  return (await ANSWERS[word](report, argument)) + blocked;
 }
 
 /** ZooKeeper responds with `null` while it is not serving. */
@@ -284,13 +244,12 @@ async function configuration(report: CoordinatorReport): Promise<string> {
     dataLogSize: logBytes,
     ...rest,
   };
-  const own = Object.entries(rows).map(([name, value]) => `${name}=${value}`);
-  return lines(ensemble === undefined ? own : [...own, ...ensembleLines(ensemble)]);
+  return lines([...toSettings(rows), ...(ensemble === undefined ? [] : ensembleLines(ensemble))]);
 }
 
 function ensembleLines({ members, version, ...own }: EnsembleReport): string[] {
   return [
-    ...Object.entries(own).map(([name, value]) => `${name}=${value}`),
+    ...toSettings(own),
     'membership: ',
     ...members.map(({ id, place }) => `server.${id}=${place}`),
     `version=${version.toString(16)}`,
@@ -336,6 +295,10 @@ function watchSummary(report: CoordinatorReport): string {
 
 function grouped(groups: readonly (readonly [head: string, rest: readonly string[]])[]): string {
   return lines([...groups.flatMap(([head, rest]) => [head, ...rest.map((one) => `\t${one}`)]), '']);
+}
+
+function toSettings(values: object): string[] {
+  return Object.entries(values).map(([name, value]) => `${name}=${value}`);
 }
 
 function lines(all: readonly string[]): string {

@@ -72,9 +72,9 @@ function capacity({ status, pressure }: CoordinatorFacts): MonitorValue[] {
 function clients({ totals, connections }: CoordinatorFacts): MonitorValue[] {
   return [
     gauge('num_alive_connections', connections.length, 'Client connections'),
-    gauge('avg_latency', totals.latencyMsAverage, 'Average request latency since the last reset, in milliseconds'),
-    gauge('min_latency', totals.latencyMsMin, 'Minimum request latency since the last reset, in milliseconds'),
-    gauge('max_latency', totals.latencyMsMax, 'Maximum request latency since the last reset, in milliseconds'),
+    gauge('avg_latency', totals.latencyMs.average, 'Average request latency since the last reset, in milliseconds'),
+    gauge('min_latency', totals.latencyMs.min, 'Minimum request latency since the last reset, in milliseconds'),
+    gauge('max_latency', totals.latencyMs.max, 'Maximum request latency since the last reset, in milliseconds'),
     gauge('packets_received', totals.received, 'Requests received since the last reset'),
     gauge('packets_sent', totals.sent, 'Responses and watch events sent since the last reset'),
     gauge('last_client_response_size', totals.replyBytesLast, 'Size of the last response in bytes'),

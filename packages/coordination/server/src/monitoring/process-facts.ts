@@ -1,6 +1,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
-import { arch, homedir, hostname, release, type as systemName, tmpdir, totalmem, userInfo } from 'node:os';
+import { arch, homedir, hostname, release, type as systemName, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { userName } from '@reeve/base/platform';
 import { MEBIBYTE } from '@reeve/base/units';
 import { listSnapshots } from '@reeve/storage';
 import { VERSION } from '../version.ts';
@@ -33,15 +34,6 @@ export async function descriptors(): Promise<{ readonly open: number; readonly m
     return { open: (await readdir('/proc/self/fd')).length, max };
   } catch {
     return { open: -1, max: -1 };
-  }
-}
-
-/** The name of the process owner, or the uid if it has no name, as in some containers. */
-export function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return String(process.getuid?.() ?? 'unknown');
   }
 }
 

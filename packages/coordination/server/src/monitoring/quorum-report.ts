@@ -19,43 +19,28 @@ export interface ObserverReport {
   readonly link: LinkFacts | undefined;
 }
 
-/** The Zab state of an ensemble member. */
-export interface QuorumReport {
-  readonly own: MemberInfo;
-  readonly leader: MemberInfo | undefined;
-  readonly isLeader: boolean;
-  /** `election`, `discovery`, `synchronization` or `broadcast`. */
-  readonly zabState: string;
-  /** The last logged zxid, followed by its epoch and counter. */
-  readonly lastZxid: number;
-  readonly epoch: number;
-  readonly counter: number;
-  /** This member's plaintext client address, if any. */
-  readonly client: MemberAddress['client'];
-  readonly participants: readonly MemberInfo[];
-  /** Empty unless this member is the leader. */
-  readonly observers: readonly ObserverReport[];
-}
-
-/** Builds the report. Returns `undefined` for a standalone server. */
-export function buildQuorumReport({ config, ports, status, links }: CoordinatorFacts): QuorumReport | undefined {
+/** Returns the Zab state of an ensemble member, or `undefined` for a standalone server. */
+export function buildQuorumReport({ config, ports, status, links }: CoordinatorFacts) {
   if (config.ensemble === undefined) return undefined;
   const { id } = config.ensemble;
   const { membership, leader, role, phase, lastLogged, learners } = status.zab;
   const participants = membership.members.filter((member) => member.role === 'participant');
   const observers = learners.filter((learner) => learner.role === 'observer' && learner.phase === 'caught_up');
   return {
-    own: findMember(id, membership) ?? { id, role: 'observer', place: undefined },
+    own: findMember(id, membership) ?? ({ id, role: 'observer', place: undefined } satisfies MemberInfo),
     leader: leader === undefined ? undefined : findMember(leader, membership),
     isLeader: role === 'leading' && phase === 'serving',
+    /** `election`, `discovery`, `synchronization` or `broadcast`. */
     zabState: zabState(status.zab),
     lastZxid: lastLogged,
     epoch: epochOf(lastLogged),
     counter: counterOf(lastLogged),
+    /** This member's plaintext client address, if any. */
     client:
       ports.port === undefined ? undefined : { host: config.host === '*' ? undefined : config.host, port: ports.port },
     participants: participants.map(withAddress),
-    observers: observers.map(({ member, ackedZxid }) => {
+    /** Empty unless this member is the leader. */
+    observers: observers.map(({ member, ackedZxid }): ObserverReport => {
       const link = links.find(({ peer, origin }) => peer === member && origin === 'accepted');
       return { id: member, zxid: ackedZxid, link };
     }),

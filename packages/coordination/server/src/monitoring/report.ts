@@ -1,7 +1,6 @@
 import type { CertificateExpiry } from '@reeve/base/certificates';
-import type { ReplicaStatus } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
-import type { EnsembleMember, Obstacle, ZabStatus } from '@reeve/zab';
+import type { Obstacle, ZabStatus } from '@reeve/zab';
 import type { CoordinatorConfig } from '../config/config.ts';
 import { parseMemberAddress } from '../peers/member-address.ts';
 import type { ResourceReport } from '../pressure/pressure-monitor.ts';
@@ -11,15 +10,7 @@ import type { MonitorValue } from './monitor-value.ts';
 import { monitorValues } from './monitor-values.ts';
 import { shortName } from './operation-names.ts';
 import { directoryBytes, environment, newestSnapshot } from './process-facts.ts';
-import { buildQuorumReport, type QuorumReport } from './quorum-report.ts';
-
-/** Latency of the sampled requests, in milliseconds. */
-export interface LatencyReport {
-  readonly last: number;
-  readonly min: number;
-  readonly average: number;
-  readonly max: number;
-}
+import { buildQuorumReport } from './quorum-report.ts';
 
 /** The last, smallest and largest size, in bytes. */
 export interface SizeReport {
@@ -28,78 +19,8 @@ export interface SizeReport {
   readonly max: number;
 }
 
-/** A coordinator's state, and its statistics since the last reset. */
-export interface ServerReport {
-  readonly version: string;
-  readonly mode: ReplicaStatus['mode'];
-  readonly latencyMs: LatencyReport;
-  readonly received: number;
-  readonly sent: number;
-  readonly connections: number;
-  /** Writes that are not yet committed. */
-  readonly outstanding: number;
-  readonly zxid: number;
-  readonly znodes: number;
-  readonly uptimeMs: number;
-  readonly slowSyncs: number;
-  readonly authFailures: number;
-  /** Response sizes. 0 before the first response. */
-  readonly replyBytes: SizeReport;
-  /** Proposal sizes, on a leader. -1 before the first proposal. */
-  readonly proposalBytes: SizeReport | undefined;
-}
-
-export interface ConnectionReport {
-  readonly address: string;
-  readonly port: number;
-  readonly transport: 'plain' | 'tls';
-  /** The Java NIO interest set: 1 (read) once the first frame has arrived, otherwise 0. */
-  readonly interest: 0 | 1;
-  /** Unanswered requests. */
-  readonly waiting: number;
-  readonly received: number;
-  readonly sent: number;
-  /** The connect time, in milliseconds since the epoch. */
-  readonly sinceMs: number;
-  /** `NO_SESSION` until the handshake completes. */
-  readonly session: SessionId;
-  readonly sessionTimeoutMs: number;
-  /** ZooKeeper's abbreviation of the last operation. */
-  readonly lastOperation: string;
-  readonly lastXid: number;
-  readonly lastZxid: number;
-  readonly lastReplyMs: number;
-  readonly latencyMs: LatencyReport;
-}
-
-/** The settings that ZooKeeper's `conf` command reports. */
-export interface ConfigurationReport {
-  readonly clientPort: number;
-  readonly secureClientPort: number;
-  readonly dataDir: string;
-  readonly dataLogDir: string;
-  readonly tickTime: number;
-  readonly maxClientCnxns: number;
-  readonly minSessionTimeout: number;
-  readonly maxSessionTimeout: number;
-  readonly clientPortListenBacklog: number;
-  readonly serverId: number;
-  /** Undefined for a standalone server. */
-  readonly ensemble: EnsembleReport | undefined;
-}
-
-/** A member's ensemble settings and the current membership. */
-export interface EnsembleReport {
-  readonly initLimit: number;
-  readonly syncLimit: number;
-  readonly electionAlg: 3;
-  readonly electionPort: number;
-  readonly quorumPort: number;
-  /** As in ZooKeeper, 0 is a participant and 1 an observer. */
-  readonly peerType: 0 | 1;
-  readonly members: readonly EnsembleMember[];
-  readonly version: number;
-}
+export type ConnectionReport = ReturnType<typeof connectionReport>;
+export type EnsembleReport = NonNullable<ReturnType<typeof ensembleReport>>;
 
 /** The data behind the four-letter words, the admin commands and the metrics. */
 export class CoordinatorReport {
@@ -144,23 +65,27 @@ export class CoordinatorReport {
     return [pressure.memory, disk].filter(({ level }) => level !== 'ok').sort((a, b) => b.usage - a.usage);
   }
 
-  server(): ServerReport {
+  /** The state, and the statistics since the last reset. */
+  server() {
     const { totals, status, connections, uptimeMs, storage } = this.#facts;
     const { received, sent, replyBytesLast: last, replyBytesMin: min, replyBytesMax: max } = totals;
     return {
       version: VERSION,
       mode: status.mode,
-      latencyMs: latencyReport(totals),
+      latencyMs: totals.latencyMs,
       received,
       sent,
       connections: connections.length,
+      /** Writes that are not yet committed. */
       outstanding: status.outstanding,
       zxid: status.lastZxid,
       znodes: status.znodes,
       uptimeMs,
       slowSyncs: storage.slowSyncs,
       authFailures: totals.authFailures,
+      /** Response sizes. 0 before the first response. */
       replyBytes: { last, min, max },
+      /** Proposal sizes, on a leader. -1 before the first proposal. */
       proposalBytes: status.mode === 'leader' ? proposalBytes(status.zab) : undefined,
     };
   }
@@ -169,7 +94,8 @@ export class CoordinatorReport {
     return this.#facts.connections.map(connectionReport);
   }
 
-  configuration(): ConfigurationReport {
+  /** The settings that ZooKeeper's `conf` command reports. */
+  configuration() {
     const { config, ports, status } = this.#facts;
     return {
       clientPort: ports.port ?? -1,
@@ -187,7 +113,7 @@ export class CoordinatorReport {
   }
 
   /** The Zab state, or `undefined` for a standalone server. */
-  quorum(): QuorumReport | undefined {
+  quorum() {
     return buildQuorumReport(this.#facts);
   }
 
@@ -213,7 +139,7 @@ export class CoordinatorReport {
     const expiries = new Map<number, SessionId[]>();
     for (const { id, timeoutMs, lastHeardMs } of status.eachSession()) {
       const dueMs = nowMs + timeoutMs - (status.clockMs - lastHeardMs);
-      add(expiries, Math.ceil(dueMs / config.tickMs) * config.tickMs, id);
+      expiries.getOrInsert(Math.ceil(dueMs / config.tickMs) * config.tickMs, []).push(id);
     }
     return new Map([...expiries].sort(([a], [b]) => a - b));
   }
@@ -234,7 +160,7 @@ export class CoordinatorReport {
   watchesBySession(): Map<SessionId, readonly string[]> {
     const paths = new Map<SessionId, string[]>();
     for (const [path, sessions] of this.#facts.status.eachWatch()) {
-      for (const id of sessions) add(paths, id, path);
+      for (const id of sessions) paths.getOrInsert(id, []).push(path);
     }
     return paths;
   }
@@ -273,24 +199,27 @@ export class CoordinatorReport {
   }
 }
 
-function connectionReport({ address, port, transport, sinceMs, stats, status }: ConnectionFacts): ConnectionReport {
+function connectionReport({ address, port, transport, sinceMs, stats, status }: ConnectionFacts) {
   const { traffic, lastXid, lastOp, lastZxid, lastReplyMs } = stats;
   return {
     address,
     port,
     transport,
+    /** The Java NIO interest set: 1 (read) once the first frame has arrived, otherwise 0. */
     interest: status === undefined ? 0 : 1,
+    /** Unanswered requests. */
     waiting: status?.waiting ?? 0,
     received: traffic.received,
     sent: traffic.sent,
     sinceMs,
+    /** `NO_SESSION` until the handshake completes. */
     session: status?.session ?? NO_SESSION,
     sessionTimeoutMs: status?.sessionTimeoutMs ?? 0,
     lastOperation: shortName(lastOp),
     lastXid,
     lastZxid,
     lastReplyMs,
-    latencyMs: latencyReport(traffic),
+    latencyMs: traffic.latencyMs,
   };
 }
 
@@ -298,10 +227,8 @@ function proposalBytes({ tally }: ZabStatus): SizeReport {
   return { last: tally.proposalBytesLast, min: tally.proposalBytesMin, max: tally.proposalBytesMax };
 }
 
-function ensembleReport(
-  { ensemble, tickMs }: CoordinatorConfig,
-  { membership }: ZabStatus,
-): EnsembleReport | undefined {
+/** A member's ensemble settings and the current membership. Undefined for a standalone server. */
+function ensembleReport({ ensemble, tickMs }: CoordinatorConfig, { membership }: ZabStatus) {
   if (ensemble === undefined) return undefined;
   const own = membership.members.find(({ id }) => id === ensemble.id);
   const { electionPort = -1, peerPort = -1 } = parseMemberAddress(own?.place ?? '') ?? {};
@@ -311,19 +238,9 @@ function ensembleReport(
     electionAlg: 3,
     electionPort,
     quorumPort: peerPort,
+    /** As in ZooKeeper, 0 is a participant and 1 an observer. */
     peerType: own?.role === 'observer' ? 1 : 0,
     members: membership.members,
     version: membership.version,
   };
-}
-
-function latencyReport(traffic: ConnectionFacts['stats']['traffic']): LatencyReport {
-  const { latencyMsLast: last, latencyMsMin: min, latencyMsAverage: average, latencyMsMax: max } = traffic;
-  return { last, min, average, max };
-}
-
-function add<K, V>(groups: Map<K, V[]>, key: K, value: V): void {
-  const group = groups.get(key);
-  if (group === undefined) groups.set(key, [value]);
-  else group.push(value);
 }

@@ -4,32 +4,24 @@ import { Distribution } from './distribution.ts';
 export class Traffic {
   received = 0;
   sent = 0;
-  latencyMsMin = 0;
-  latencyMsMax = 0;
-  latencyMsLast = 0;
-  #latencyMsSum = 0;
+  /** The latency of the sampled requests. */
+  latencyMs = { last: 0, min: 0, average: 0, max: 0 };
   #latencies = 0;
 
-  get latencyMsAverage(): number {
-    return this.#latencies === 0 ? 0 : this.#latencyMsSum / this.#latencies;
-  }
-
   /** Records the latency of a sampled request. */
-  timed(latencyMs: number): void {
-    this.latencyMsMin = this.#latencies === 0 ? latencyMs : Math.min(this.latencyMsMin, latencyMs);
-    this.latencyMsMax = Math.max(this.latencyMsMax, latencyMs);
-    this.latencyMsLast = latencyMs;
-    this.#latencyMsSum += latencyMs;
+  timed(ms: number): void {
+    const { latencyMs } = this;
     this.#latencies += 1;
+    latencyMs.min = this.#latencies === 1 ? ms : Math.min(latencyMs.min, ms);
+    latencyMs.max = Math.max(latencyMs.max, ms);
+    latencyMs.last = ms;
+    latencyMs.average += (ms - latencyMs.average) / this.#latencies;
   }
 
   reset(): void {
     this.received = 0;
     this.sent = 0;
-    this.latencyMsMin = 0;
-    this.latencyMsMax = 0;
-    this.latencyMsLast = 0;
-    this.#latencyMsSum = 0;
+    this.latencyMs = { last: 0, min: 0, average: 0, max: 0 };
     this.#latencies = 0;
   }
 }

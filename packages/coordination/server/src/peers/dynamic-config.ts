@@ -1,6 +1,7 @@
-import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { membershipText } from '@reeve/replica';
+import { nodeEpochDisk } from '@reeve/storage';
 import type { Membership } from '@reeve/zab';
 
 /**
@@ -9,12 +10,9 @@ import type { Membership } from '@reeve/zab';
  */
 export function writeDynamicConfig(file: string, membership: Membership): void {
   const temporary = `${file}.tmp`;
-  withDescriptor(temporary, 'w', (fd) => {
-    writeFileSync(fd, `${membershipText(membership).replace(/^version=/m, VERSION_MARK)}\n`);
-    fsyncSync(fd);
-  });
+  writeFileSync(temporary, `${membershipText(membership).replace(/^version=/m, VERSION_MARK)}\n`, { flush: true });
   renameSync(temporary, file);
-  withDescriptor(dirname(file), 'r', fsyncSync);
+  nodeEpochDisk.syncDirectory(dirname(file));
 }
 
 /** Parses the version comment of a dynamic configuration file. Returns 0 if there is none. */
@@ -27,19 +25,7 @@ const VERSION_LINE = new RegExp(`^${VERSION_MARK}([0-9a-f]{1,14})\\s*$`, 'm');
 
 /** Whether two memberships have the same members and addresses, ignoring order. */
 export function sameMembers(one: Membership, other: Membership): boolean {
-  const normalize = ({ members }: Membership) => membershipText({ members: members.toSorted(byId), version: 0 });
+  const normalize = ({ members }: Membership) =>
+    membershipText({ members: members.toSorted((a, b) => a.id - b.id), version: 0 });
   return normalize(one) === normalize(other);
-}
-
-function byId(one: { readonly id: number }, other: { readonly id: number }): number {
-  return one.id - other.id;
-}
-
-function withDescriptor(path: string, flags: 'r' | 'w', use: (fd: number) => void): void {
-  const fd = openSync(path, flags);
-  try {
-    use(fd);
-  } finally {
-    closeSync(fd);
-  }
 }

@@ -1,5 +1,5 @@
 import { ZAB_DEFAULTS } from '@reeve/zab';
-import { choice, integer, type KeyValue, key, oneOf, text, trueOrFalse } from '../config/key-spec.ts';
+import { choice, integer, type KeyValues, key, oneOf, text, trueOrFalse } from '../config/key-spec.ts';
 import { HANDSHAKE_DEFAULTS, type StoreConfig } from '../security/security-config.ts';
 import { type StoreValues, securityKeys, storeConfig, versionRange } from '../security/security-keys.ts';
 import type { EnsembleConfig, PeerTlsConfig } from './ensemble-config.ts';
@@ -49,9 +49,7 @@ export const ensembleKeys = {
   'quorum.auth.enableSasl': trueOrFalse,
 } as const;
 
-export type EnsembleValues = {
-  readonly [K in keyof typeof ensembleKeys]?: KeyValue<(typeof ensembleKeys)[K]>;
-} & StoreValues & { readonly tickTime?: number };
+export type EnsembleValues = KeyValues<typeof ensembleKeys> & StoreValues & { readonly tickTime?: number };
 
 const DEFAULTS = { initTicks: 10, syncTicks: 5, tickMs: 2_000, connectTimeoutMs: 5_000 } as const;
 

@@ -1,4 +1,4 @@
-import type { ConfigProblem } from '../config/config-error.ts';
+import { type ConfigProblem, type ConfigWarning, missingKey } from '../config/config-error.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import { type EnsembleValues, ensembleKeys, ensembleRules } from './ensemble-keys.ts';
 import { type MemberAddress, parseMemberAddress } from './member-address.ts';
@@ -24,7 +24,7 @@ export interface EnsembleSettings {
   /** The client address from this member's `server.N` line, if any. */
   readonly client: MemberAddress['client'];
   readonly problems: readonly ConfigProblem[];
-  readonly warnings: readonly { readonly key: string; readonly line: number; readonly message: string }[];
+  readonly warnings: readonly ConfigWarning[];
 }
 
 /** Validates and builds the ensemble settings. As in ZooKeeper, a single `server.N` line means standalone. */
@@ -70,17 +70,9 @@ function weightProblem(line: ConfigLine): ConfigProblem | undefined {
 }
 
 function clientPortProblems({ values }: EnsembleSource, own: ServerLine | undefined): ConfigProblem[] {
-  const client = own?.place.client;
-  if (own === undefined || client === undefined) return [];
   const { clientPort = 0 } = values;
-  const isOther = clientPort !== 0 && clientPort !== client.port;
-  if (!isOther) return [];
-  return [
-    {
-      ...own,
-      allowed: `its client port differs from clientPort=${values.clientPort}; make them equal or remove one`,
-    },
-  ];
+  if (own?.place.client === undefined || clientPort === 0 || clientPort === own.place.client.port) return [];
+  return [{ ...own, allowed: `its client port differs from clientPort=${clientPort}; make them equal or remove one` }];
 }
 
 function storeProblems(values: EnsembleValues): ConfigProblem[] {
@@ -88,12 +80,7 @@ function storeProblems(values: EnsembleValues): ConfigProblem[] {
   const needed = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const;
   return needed
     .filter((name) => values[name] === undefined)
-    .map((name) => ({
-      key: name,
-      value: '',
-      line: 0,
-      allowed: `required by sslQuorum=true; ${ensembleKeys[name].allowed}`,
-    }));
+    .map((name) => missingKey(name, `required by sslQuorum=true; ${ensembleKeys[name].allowed}`));
 }
 
 /**
@@ -115,7 +102,7 @@ function additionalHosts({ value }: ServerLine): string[] {
   return further.flatMap((address) => parseMemberAddress(address)?.host ?? []);
 }
 
-function membershipWarnings(servers: readonly ServerLine[]): EnsembleSettings['warnings'][number][] {
+function membershipWarnings(servers: readonly ServerLine[]): ConfigWarning[] {
   const { key, line } = servers.at(-1) ?? { key: '', line: 0 };
   const participants = servers.filter(({ place }) => place.role === 'participant').length;
   const several = servers.filter(({ value }) => value.includes('|'));
@@ -133,14 +120,9 @@ function membershipWarnings(servers: readonly ServerLine[]): EnsembleSettings['w
   return warnings;
 }
 
-function roleWarnings({ peerType }: EnsembleValues, own: ServerLine): EnsembleSettings['warnings'][number][] {
+function roleWarnings({ peerType }: EnsembleValues, own: ServerLine): ConfigWarning[] {
   const { role } = own.place;
   if (peerType === undefined || peerType === role) return [];
-  return [
-    {
-      key: 'peerType',
-      line: own.line,
-      message: `ignoring peerType=${peerType} because ${own.key} specifies ${role}`,
-    },
-  ];
+  const message = `ignoring peerType=${peerType} because ${own.key} specifies ${role}`;
+  return [{ key: 'peerType', line: own.line, message }];
 }

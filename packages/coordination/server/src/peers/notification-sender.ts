@@ -1,17 +1,14 @@
 import type { Socket } from 'node:net';
-import { type Backoff, backoffMs } from '@reeve/base';
-import { setInterval, setTimeout } from '@reeve/base/timers';
+import { setInterval } from '@reeve/base/timers';
 import { Writer } from '@reeve/wire';
 import type { MemberId, Notification } from '@reeve/zab';
 import { Checksums } from './checksums.ts';
+import { Dialler } from './dialler.ts';
 import { writeNotification } from './notification-frame.ts';
-import { PeerCall } from './peer-call.ts';
 import type { PeerContext } from './peer-context.ts';
 import type { PeerAddress } from './peer-transport.ts';
-import type { AuthenticatedPeer, Failure } from './run-handshake.ts';
+import type { AuthenticatedPeer } from './run-handshake.ts';
 
-/** Reconnect backoff. It starts short because the member may be about to start. */
-const retry: Backoff = { baseMs: 20, factor: 1.5, ceilingMs: 1_000, jitter: 0.2 };
 /** The heartbeat interval. A connection with no echo for a whole interval is reopened. */
 const HEARTBEAT_MS = 1_000;
 /** Maximum number of unacknowledged frames. */
@@ -32,9 +29,7 @@ export interface NotificationTarget {
 export class NotificationSender {
   readonly end: NotificationTarget;
   readonly #context: PeerContext;
-  #call: PeerCall | undefined;
-  #retry: NodeJS.Timeout | undefined;
-  #failures = 0;
+  readonly #dialler: Dialler;
   #socket: Socket | undefined;
   #framing = new Checksums();
   #heartbeatTimer: NodeJS.Timeout | undefined;
@@ -47,7 +42,9 @@ export class NotificationSender {
   constructor(context: PeerContext, end: NotificationTarget) {
     this.end = end;
     this.#context = context;
-    this.#connect();
+    const onConnected = (peer: AuthenticatedPeer) => this.#open(peer);
+    this.#dialler = new Dialler(context, { purpose: 'election', findAddress: () => end.address, onConnected });
+    this.#dialler.dial(end.member);
   }
 
   /** Sends a notification as soon as possible, replacing any unsent one. */
@@ -61,52 +58,18 @@ export class NotificationSender {
 
   /** Skips the backoff, because the other member is known to be up. */
   retryNow(): void {
-    if (this.#retry === undefined) return;
-    this.#failures = 0;
-    this.#connect();
+    this.#dialler.retryNow();
   }
 
   stop(): void {
-    clearTimeout(this.#retry);
+    this.#dialler.stop();
     clearInterval(this.#heartbeatTimer);
-    this.#call?.cancel();
     const socket = this.#socket;
     this.#socket = undefined;
     socket?.destroy();
   }
 
-  #connect(): void {
-    clearTimeout(this.#retry);
-    this.#retry = undefined;
-    const { member, address } = this.end;
-    const callee = { member, address, purpose: 'election', failures: this.#failures } as const;
-    this.#call = new PeerCall(this.#context, callee, {
-      known: (peer) => this.#open(peer),
-      failed: (failure) => this.#failed(failure),
-    });
-  }
-
-  #failed({ kind, reason }: Failure): void {
-    const { member, address } = this.end;
-    const facts = { member, ...address, reason };
-    if (kind === 'lost') this.#context.logger.debug(facts, 'cannot reach a member; retrying');
-    else
-      this.#context.throttledLog.warn(
-        { event: 'member_handshake_failed', ...facts },
-        'cannot connect to a member; retrying',
-      );
-    this.#scheduleRetry();
-  }
-
-  #scheduleRetry(): void {
-    this.#call = undefined;
-    this.#failures += 1;
-    this.#retry = setTimeout(() => this.#connect(), backoffMs(retry, this.#failures, Math.random));
-  }
-
   #open({ socket, framing }: AuthenticatedPeer): void {
-    this.#call = undefined;
-    this.#failures = 0;
     this.#socket = socket;
     this.#framing = framing;
     this.#unechoed = 0;
@@ -128,7 +91,7 @@ export class NotificationSender {
     if (this.#socket !== socket) return;
     clearInterval(this.#heartbeatTimer);
     this.#socket = undefined;
-    this.#scheduleRetry();
+    this.#dialler.redial(this.end.member);
   }
 
   #flush(): void {

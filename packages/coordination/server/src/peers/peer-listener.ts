@@ -1,7 +1,7 @@
 import type { Server, Socket } from 'node:net';
+import { ListenError, listenOn } from '@reeve/base/http';
 import { setTimeout } from '@reeve/base/timers';
 import type { MemberId } from '@reeve/zab';
-import { type ListenAddress, ServerError } from '../server-error.ts';
 import { createHandshakeParams, type PeerContext } from './peer-context.ts';
 import { HostHandshake, type Purpose } from './peer-handshake.ts';
 import type { EstablishedConnection } from './peer-transport.ts';
@@ -29,18 +29,16 @@ export class PeerListener {
     });
   }
 
-  /** @throws ServerError */
-  listen(place: ListenAddress): Promise<void> {
-    const { host, port } = place;
-    const server = this.#server;
-    return new Promise((resolve, reject) => {
-      server.once('error', (error) => reject(ServerError.ofListen(error, place)));
-      server.listen({ port, ...(host === '*' ? {} : { host }) }, () => {
-        server.removeAllListeners('error');
-        server.on('error', (error) => this.#logRejection({ reason: error.message }));
-        resolve();
-      });
+  /** @throws ListenError */
+  async listen(host: string, port: number): Promise<void> {
+    await listenOn(this.#server, { host, port }).catch((error) => {
+      const settings = {
+        host: "this member's server.N line, or quorumListenOnAllIPs=true",
+        port: `the ${this.#purpose === 'peer' ? 'first' : 'second'} port in this member's server.N line`,
+      };
+      throw new ListenError(error, { host, port, settings });
     });
+    this.#server.on('error', (error) => this.#logRejection({ reason: error.message }));
   }
 
   /** Stops accepting connections. Authenticated ones stay open. */

@@ -72,7 +72,7 @@ export class Peers {
   /**
    * Loads the credentials, starts listening and starts connecting to the other members.
    *
-   * @throws SecurityError or ServerError
+   * @throws SecurityError or ListenError
    */
   async listen(): Promise<void> {
     const context = {
@@ -83,11 +83,11 @@ export class Peers {
     // Allow both the configured and the stored hosts: newly added members may be the ones that bring the update.
     const configured = toHosts(this.#config.membership.members.flatMap(({ place }) => parseMemberAddress(place) ?? []));
     await context.addresses?.follow([...this.#hosts, ...configured], this.#addresses.get(this.#config.id)?.host);
-    this.#dialler = new Dialler(
-      context,
-      (member) => peerAddress(this.#addresses.get(member)),
-      (peer) => this.#links.add(peer, 'dialled'),
-    );
+    this.#dialler = new Dialler(context, {
+      purpose: 'peer',
+      findAddress: (member) => peerAddress(this.#addresses.get(member)),
+      onConnected: (peer) => this.#links.add(peer, 'dialled'),
+    });
     try {
       await this.#open(context);
     } catch (error) {
@@ -165,8 +165,8 @@ export class Peers {
     const election = new PeerListener(context, 'election', (peer) => this.#onElectionConnection(peer));
     const links = new PeerListener(context, 'peer', (peer) => this.#links.add(peer, 'accepted'));
     this.#listeners.push(election, links);
-    await election.listen({ host, port: own.electionPort, setting: 'electionPort' });
-    await links.listen({ host, port: own.peerPort, setting: 'peerPort' });
+    await election.listen(host, own.electionPort);
+    await links.listen(host, own.peerPort);
   }
 
   #invalidMessage(member: MemberId, error: InvalidInput): void {

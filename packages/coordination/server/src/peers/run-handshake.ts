@@ -2,8 +2,14 @@ import type { Socket } from 'node:net';
 import { messageOf } from '@reeve/base';
 import type { MemberId } from '@reeve/zab';
 import { Checksums } from './checksums.ts';
-import { HANDSHAKE_BYTES_MAX, type HandshakeStep, type PeerHandshake, refuses } from './peer-handshake.ts';
-import { REFUSALS, type Refusal } from './peer-refusal.ts';
+import {
+  HANDSHAKE_BYTES_MAX,
+  type HandshakeStep,
+  type PeerHandshake,
+  REFUSALS,
+  type Refusal,
+  refuses,
+} from './peer-handshake.ts';
 
 /** A member that has completed the handshake. */
 export interface AuthenticatedPeer {

@@ -1,18 +1,10 @@
 import { createServer, isIP, type Server, type Socket } from 'node:net';
-import {
-  checkServerIdentity,
-  connect,
-  createSecureContext,
-  createServer as createTlsServer,
-  type TLSSocket,
-  type TlsOptions,
-  type Server as TlsServer,
-} from 'node:tls';
+import { checkServerIdentity, connect, createSecureContext, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
-import { credentialFiles, listExpiries, readCredentials } from '../security/credentials.ts';
-import { watchFiles } from '../security/file-watch.ts';
+import { Credentials } from '../security/credentials.ts';
+import { remoteKey } from '../security/tls-acceptor.ts';
 import type { PeerTlsConfig } from './ensemble-config.ts';
 import type { EstablishedConnection, PeerAddress, PeerTransport } from './peer-transport.ts';
 
@@ -31,34 +23,38 @@ export interface TlsTransportOptions {
  * @throws SecurityError
  */
 export async function openTlsTransport(options: TlsTransportOptions): Promise<PeerTransport> {
-  return new TlsTransport(options, await readCredentials(options.config, Date.now()));
+  const { config, logger } = options;
+  const credentials = await Credentials.load(config, {
+    reloaded: (files) =>
+      logger.info({ event: 'member_credentials_reloaded', files }, 'reloaded the quorum TLS key and certificates'),
+    unusable: (reason) =>
+      logger.error(
+        { event: 'member_credentials_unusable', reason },
+        'cannot load the changed quorum TLS key or certificates; keeping the previous ones',
+      ),
+  });
+  return new TlsTransport(options, credentials);
 }
 
 /** Mutual TLS that reloads its credentials when their files change. */
 class TlsTransport implements PeerTransport {
-  certificates: readonly CertificateExpiry[];
-  readonly #config: PeerTlsConfig;
-  readonly #logger: Logger;
-  readonly #throttledLog: RateLimitedLog;
-  readonly #acceptors: TlsServer[] = [];
-  readonly #unwatch: () => void;
-  #credentials: TlsOptions;
+  readonly #options: TlsTransportOptions;
+  readonly #credentials: Credentials;
 
-  constructor({ config, logger, throttledLog }: TlsTransportOptions, credentials: TlsOptions) {
-    this.#config = config;
-    this.#logger = logger;
-    this.#throttledLog = throttledLog;
+  constructor(options: TlsTransportOptions, credentials: Credentials) {
+    this.#options = options;
     this.#credentials = credentials;
-    this.certificates = listExpiries(config, credentials);
-    this.#unwatch =
-      config.reload === 'never' ? () => {} : watchFiles(credentialFiles(config), () => void this.#reload());
+  }
+
+  get certificates(): readonly CertificateExpiry[] {
+    return this.#credentials.certificates;
   }
 
   connect({ host, port }: PeerAddress, ready: (arrival: EstablishedConnection) => void): Socket {
     const socket = connect({
-      secureContext: createSecureContext(this.#credentials),
+      secureContext: createSecureContext(this.#credentials.options),
       ...(isIP(host) === 0 ? { servername: host } : {}),
-      ...(this.#config.hostNames === 'ignored' ? { checkServerIdentity: () => undefined } : {}),
+      ...(this.#options.config.hostNames === 'ignored' ? { checkServerIdentity: () => undefined } : {}),
       host,
       port,
     });
@@ -78,7 +74,7 @@ class TlsTransport implements PeerTransport {
   }
 
   stop(): void {
-    this.#unwatch();
+    this.#credentials.stop();
   }
 
   #arrival(socket: TLSSocket): EstablishedConnection {
@@ -86,14 +82,13 @@ class TlsTransport implements PeerTransport {
       socket,
       binding: socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0)),
       isFor: (host) =>
-        this.#config.hostNames === 'ignored' || checkServerIdentity(host, socket.getPeerCertificate()) === undefined,
+        this.#options.config.hostNames === 'ignored' ||
+        checkServerIdentity(host, socket.getPeerCertificate()) === undefined,
     };
   }
 
-  /** Creates a TLS server that never listens. It is handed connections that were already accepted. */
   #createAcceptor(open: (socket: TLSSocket) => void): TlsServer {
-    const rules = { requestCert: true, rejectUnauthorized: false, handshakeTimeout: this.#config.handshakeMs };
-    const acceptor = createTlsServer({ ...this.#credentials, ...rules });
+    const acceptor = this.#credentials.createAcceptor();
     acceptor.on('secureConnection', (socket) => {
       if (socket.authorized) return open(socket);
       const { authorizationError: error } = socket;
@@ -101,42 +96,19 @@ class TlsTransport implements PeerTransport {
     });
     acceptor.on('tlsClientError', (error, socket) => {
       if (codeOf(error) !== 'ECONNRESET') return this.#refuse(socket, messageOf(error));
-      this.#logger.debug({ reason: messageOf(error) }, 'a member disconnected during the TLS handshake');
+      this.#options.logger.debug({ reason: messageOf(error) }, 'a member disconnected during the TLS handshake');
       socket.destroy();
     });
-    this.#acceptors.push(acceptor);
     return acceptor;
   }
 
   #refuse(socket: TLSSocket, reason: string): void {
     const facts = { address: socket.remoteAddress, reason };
-    this.#throttledLog.warn(
+    this.#options.throttledLog.warn(
       { event: 'member_tls_failed', ...facts },
       'TLS handshake with a member failed; connection closed',
     );
     socket.on('error', () => {});
     socket.destroy();
   }
-
-  async #reload(): Promise<void> {
-    try {
-      this.#credentials = await readCredentials(this.#config, Date.now());
-      for (const acceptor of this.#acceptors) acceptor.setSecureContext(this.#credentials);
-      this.certificates = listExpiries(this.#config, this.#credentials);
-      const facts = { files: credentialFiles(this.#config) };
-      this.#logger.info(
-        { event: 'member_credentials_reloaded', ...facts },
-        'reloaded the quorum TLS key and certificates',
-      );
-    } catch (error) {
-      this.#logger.error(
-        { event: 'member_credentials_unusable', reason: messageOf(error) },
-        'cannot load the changed quorum TLS key or certificates; keeping the previous ones',
-      );
-    }
-  }
-}
-
-function remoteKey({ remoteAddress, remotePort }: Socket): string {
-  return `${remoteAddress}:${remotePort}`;
 }

@@ -17,13 +17,10 @@ function bagToPem(bag: forge.pkcs12.Bag): string {
   const { certBag, keyBag, pkcs8ShroudedKeyBag } = forge.pki.oids;
   switch (bag.type) {
     case certBag:
-      return pem(
-        'CERTIFICATE',
-        bag.cert === undefined || bag.cert === null ? bag.asn1 : forge.pki.certificateToAsn1(bag.cert),
-      );
+      return pem('CERTIFICATE', bag.cert ? forge.pki.certificateToAsn1(bag.cert) : bag.asn1);
     case keyBag:
     case pkcs8ShroudedKeyBag:
-      return pem('PRIVATE KEY', bag.key === undefined || bag.key === null ? bag.asn1 : privateKeyInfo(bag.key));
+      return pem('PRIVATE KEY', bag.key ? privateKeyInfo(bag.key) : bag.asn1);
     default:
       return '';
   }

@@ -1,8 +1,9 @@
-import type { ConfigProblem } from '../config/config-error.ts';
+import type { GivenConfig } from '../config/config.ts';
+import { type ConfigProblem, missingKey } from '../config/config-error.ts';
 import {
   anything,
   integer,
-  type KeyValue,
+  type KeyValues,
   key,
   list,
   oneOf,
@@ -74,33 +75,9 @@ export const securityKeys = {
   'enforce.auth.schemes': list('must be a comma-separated list of authentication schemes'),
 } as const;
 
-/** Valid security keys that have no effect in Reeve. */
-export const SECURITY_KEYS_WITHOUT_EFFECT: readonly string[] = [
-  'ssl.hostnameVerification',
-  'ssl.clientHostnameVerification',
-  'ssl.allowReverseDnsLookup',
-  'netty.server.earlyDropSecureConnectionHandshakes',
-  'requireClientAuthScheme',
-  'jaasLoginRenew',
-  'kerberos.removeHostFromPrincipal',
-  'kerberos.removeRealmFromPrincipal',
-];
+type SecurityValues = KeyValues<typeof securityKeys>;
 
-/** Security keys with an arbitrary suffix, such as `authProvider.1` and `superUser.x`. */
-const OPEN_SECURITY_KEYS: readonly OpenKey[] = [
-  { pattern: /^authProvider\./, takes: 'provider' },
-  { pattern: /^superUser(\.|$)/, takes: 'super_user' },
-  { pattern: /^(ssl\.quorum|quorum\.(auth|cnxn))\./, takes: 'nothing' },
-];
-
-interface OpenKey {
-  readonly pattern: RegExp;
-  readonly takes: 'provider' | 'super_user' | 'nothing';
-}
-
-type SecurityValues = { readonly [K in keyof typeof securityKeys]?: KeyValue<(typeof securityKeys)[K]> };
-
-/** Collects the values of the keys with an arbitrary suffix. */
+/** Collects the values of the keys with an arbitrary suffix, such as `authProvider.1` and `superUser.x`. */
 export class PrefixedKeys {
   readonly providers = new Set<string>();
   readonly superUsers = new Set<string>();
@@ -109,10 +86,12 @@ export class PrefixedKeys {
    * Records a setting. Returns a description of the valid values if it is invalid, or `none_of_these` for other keys.
    */
   take(name: string, value: string): 'taken' | 'none_of_these' | { readonly allowed: string } {
-    const known = OPEN_SECURITY_KEYS.find(({ pattern }) => pattern.test(name));
-    if (known === undefined) return 'none_of_these';
-    if (known.takes === 'super_user') this.superUsers.add(value);
-    if (known.takes !== 'provider') return 'taken';
+    if (/^(ssl\.quorum|quorum\.(auth|cnxn))\./.test(name)) return 'taken';
+    if (/^superUser(\.|$)/.test(name)) {
+      this.superUsers.add(value);
+      return 'taken';
+    }
+    if (!name.startsWith('authProvider.')) return 'none_of_these';
     const [, scheme] = PROVIDER.exec(value) ?? [];
     if (scheme === undefined) return { allowed: PROVIDER_ALLOWED };
     this.providers.add(scheme.toLowerCase());
@@ -124,16 +103,7 @@ const PROVIDER = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|Digest|IP)Au
 const PROVIDER_ALLOWED =
   'must be SASLAuthenticationProvider, X509AuthenticationProvider, DigestAuthenticationProvider or IPAuthenticationProvider in org.apache.zookeeper.server.auth';
 
-export interface SecuritySettings {
-  readonly allowAnonymous: boolean;
-  readonly securePort: number | undefined;
-  readonly secureHost: string | undefined;
-  readonly portUnification: 'plain_and_tls' | 'plain';
-  readonly tls: TlsConfig | undefined;
-  readonly identity: IdentityConfig;
-}
-
-export function securitySettings(values: SecurityValues, open: PrefixedKeys): SecuritySettings {
+export function securitySettings(values: SecurityValues, open: PrefixedKeys): Omit<GivenConfig, 'dataDirectory'> {
   const unified = values['client.portUnification'] === 'yes';
   const isSecure = values.secureClientPort !== undefined || unified;
   return {
@@ -162,7 +132,7 @@ export function securityProblems(values: SecurityValues, open: PrefixedKeys): re
   ];
   const missing = requirements.filter(([name, when]) => when && values[name] === undefined);
   return [
-    ...missing.map(([name, , allowed]) => ({ key: name, value: '', line: 0, allowed })),
+    ...missing.map(([name, , allowed]) => missingKey(name, allowed)),
     ...schemeProblems(values, identityConfig(values, { isSecure, open })),
   ];
 }

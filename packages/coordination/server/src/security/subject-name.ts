@@ -5,10 +5,10 @@
  * @param certificate a DER certificate that TLS has verified
  */
 export function subjectName(certificate: Buffer): string {
-  const [body] = children(parseDer(certificate));
+  const [body] = children(read(certificate, 0));
   const fields = children(body as Der);
   // The fields are: version (omitted in v1), serialNumber, signature, issuer, validity, subject.
-  const subject = fields[fields[0]?.tag === tags.version ? 5 : 4] as Der;
+  const subject = fields[fields[0]?.tag === VERSION_TAG ? 5 : 4] as Der;
   return children(subject).map(relativeName).reverse().join(',');
 }
 
@@ -19,25 +19,9 @@ interface Der {
   readonly content: Buffer;
 }
 
-const tags = {
-  version: 0xa0,
-  utf8: 0x0c,
-  printable: 0x13,
-  t61: 0x14,
-  ia5: 0x16,
-  general: 0x1b,
-  bmp: 0x1e,
-  universal: 0x1c,
-};
-const texts: ReadonlySet<number> = new Set([
-  tags.utf8,
-  tags.printable,
-  tags.t61,
-  tags.ia5,
-  tags.general,
-  tags.bmp,
-  tags.universal,
-]);
+const VERSION_TAG = 0xa0;
+/** UTF8String, PrintableString, T61String, IA5String, GeneralString, BMPString and UniversalString. */
+const TEXT_TAGS: ReadonlySet<number> = new Set([0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e, 0x1c]);
 
 /** The attributes that have a keyword in RFC 2253. */
 const KEYWORDS: Readonly<Record<string, string>> = {
@@ -60,7 +44,7 @@ function attribute(sequence: Der): string {
   const [type, value] = children(sequence) as [Der, Der];
   const oid = objectIdentifier(type.content);
   const keyword = KEYWORDS[oid];
-  if (keyword === undefined || !texts.has(value.tag)) return `${keyword ?? oid}=#${value.all.toString('hex')}`;
+  if (keyword === undefined || !TEXT_TAGS.has(value.tag)) return `${keyword ?? oid}=#${value.all.toString('hex')}`;
   return `${keyword}=${escaped(value.content.toString('utf8'))}`;
 }
 
@@ -83,26 +67,22 @@ function objectIdentifier(bytes: Buffer): string {
   return [top, first - top * 40n, ...rest].join('.');
 }
 
-function parseDer(bytes: Buffer): Der {
-  return read(bytes, 0).value;
-}
-
 function children({ content }: Der): readonly Der[] {
   const found: Der[] = [];
   for (let at = 0; at < content.length;) {
-    const { value, end } = read(content, at);
+    const value = read(content, at);
     found.push(value);
-    at = end;
+    at += value.all.length;
   }
   return found;
 }
 
-function read(bytes: Buffer, start: number): { readonly value: Der; readonly end: number } {
+function read(bytes: Buffer, start: number): Der {
   const tag = bytes.readUInt8(start);
   const short = bytes.readUInt8(start + 1);
   const lengthBytes = short < 0x80 ? 0 : short & 0x7f;
   const length = lengthBytes === 0 ? short : bytes.readUIntBE(start + 2, lengthBytes);
   const head = start + 2 + lengthBytes;
   const end = head + length;
-  return { value: { tag, all: bytes.subarray(start, end), content: bytes.subarray(head, end) }, end };
+  return { tag, all: bytes.subarray(start, end), content: bytes.subarray(head, end) };
 }

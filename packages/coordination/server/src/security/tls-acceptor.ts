@@ -1,41 +1,45 @@
 import type { Socket } from 'node:net';
-import { createServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
-import { codeOf, messageOf } from '@reeve/base';
+import type { Server, TLSSocket } from 'node:tls';
+import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
-import { listExpiries } from './credentials.ts';
+import { Credentials } from './credentials.ts';
 import type { TlsConfig } from './security-config.ts';
 import { subjectName } from './subject-name.ts';
 
 export interface TlsAcceptorOptions {
   readonly config: TlsConfig;
-  readonly credentials: TlsOptions;
+  readonly logger: Logger;
   readonly throttledLog: RateLimitedLog;
+  readonly accept: (socket: Socket, subject: string | undefined) => void;
+}
+
+/** Loads the credentials of the client ports. @throws SecurityError */
+export async function openTlsAcceptor(options: TlsAcceptorOptions): Promise<TlsAcceptor> {
+  const { config, logger } = options;
+  const credentials = await Credentials.load(config, {
+    reloaded: (files) => logger.info({ event: 'credentials_reloaded', files }, 'reloaded the TLS key and certificates'),
+    unusable: (reason) =>
+      logger.error(
+        { event: 'credentials_unusable', reason },
+        'cannot load the changed TLS key or certificates; keeping the previous ones',
+      ),
+  });
+  return new TlsAcceptor(options, credentials);
 }
 
 /** Performs TLS handshakes with bounded concurrency, and verifies client certificates. */
 export class TlsAcceptor {
-  /** The certificates in use. */
-  certificates: readonly CertificateExpiry[];
-  readonly #config: TlsConfig;
-  readonly #throttledLog: RateLimitedLog;
-  readonly #accept: (socket: Socket, subject: string | undefined) => void;
-  /** Never listens. It is handed connections that were already accepted. */
+  readonly #options: TlsAcceptorOptions;
+  readonly #credentials: Credentials;
   readonly #server: Server;
   /** Handshakes in progress, by remote address. */
   readonly #handshakes = new Map<string, Socket>();
 
-  constructor(
-    { config, credentials, throttledLog }: TlsAcceptorOptions,
-    accept: (socket: Socket, subject: string | undefined) => void,
-  ) {
-    this.#config = config;
-    this.#throttledLog = throttledLog;
-    this.#accept = accept;
-    this.certificates = listExpiries(config, credentials);
-    const { clientAuth, handshakeMs } = config;
-    const rules = { requestCert: clientAuth !== 'none', rejectUnauthorized: false, handshakeTimeout: handshakeMs };
-    this.#server = createServer({ ...credentials, ...rules });
+  constructor(options: TlsAcceptorOptions, credentials: Credentials) {
+    this.#options = options;
+    this.#credentials = credentials;
+    this.#server = credentials.createAcceptor();
     this.#server.on('secureConnection', (socket) => this.#onHandshake(socket));
     this.#server.on('tlsClientError', (error, socket) => this.#failed(socket, messageOf(error)));
   }
@@ -43,7 +47,7 @@ export class TlsAcceptor {
   /** Starts a handshake, or closes the socket if too many are in progress. */
   take(socket: Socket): void {
     const client = remoteKey(socket);
-    if (this.#handshakes.size >= this.#config.handshakesMax) {
+    if (this.#handshakes.size >= this.#options.config.handshakesMax) {
       this.#logFailure(client, 'too many concurrent handshakes (netty.server.outstandingHandshake.limit)');
       socket.on('error', () => {});
       return void socket.destroy();
@@ -53,25 +57,26 @@ export class TlsAcceptor {
     this.#server.emit('connection', socket);
   }
 
-  /** Replaces the credentials for new connections. */
-  renew(credentials: TlsOptions): void {
-    this.#server.setSecureContext(credentials);
-    this.certificates = listExpiries(this.#config, credentials);
+  /** The certificates in use. */
+  get certificates(): readonly CertificateExpiry[] {
+    return this.#credentials.certificates;
   }
 
-  /** Aborts the handshakes in progress. */
+  /** Aborts the handshakes in progress, and stops watching the credential files. */
   stop(): void {
+    this.#credentials.stop();
     for (const socket of this.#handshakes.values()) socket.destroy();
   }
 
   #onHandshake(socket: TLSSocket): void {
     this.#handshakes.delete(remoteKey(socket));
     const certificate = socket.getPeerX509Certificate();
-    const { clientAuth } = this.#config;
+    const { clientAuth } = this.#options.config;
     if (clientAuth === 'none' || (clientAuth === 'want' && certificate === undefined)) {
-      return this.#accept(socket, undefined);
+      return this.#options.accept(socket, undefined);
     }
-    if (certificate !== undefined && socket.authorized) return this.#accept(socket, subjectName(certificate.raw));
+    if (certificate !== undefined && socket.authorized)
+      return this.#options.accept(socket, subjectName(certificate.raw));
     const { authorizationError } = socket;
     const reason =
       authorizationError instanceof Error ? (codeOf(authorizationError) ?? '') : String(authorizationError);
@@ -88,7 +93,7 @@ export class TlsAcceptor {
   }
 
   #logFailure(client: string, reason: string): void {
-    this.#throttledLog.warn(
+    this.#options.throttledLog.warn(
       { event: 'client_tls_failed', client, reason },
       'TLS handshake with a client failed; connection closed',
     );
@@ -96,6 +101,6 @@ export class TlsAcceptor {
 }
 
 /** A socket that is already closed has no address. */
-function remoteKey({ remoteAddress, remotePort }: Socket): string {
+export function remoteKey({ remoteAddress, remotePort }: Socket): string {
   return remoteAddress === undefined ? 'unknown' : `${remoteAddress}:${remotePort}`;
 }

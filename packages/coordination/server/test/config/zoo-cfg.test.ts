@@ -125,6 +125,11 @@ znode.container.checkIntervalMs=1000`;
     });
   });
 
+  test('treats the name of an inherited property as an unknown key', () => {
+    const { warnings } = parseZooCfg(`${LEAST}constructor=1`, 'zoo.cfg');
+    expect(warnings).toEqual([{ key: 'constructor', line: 3, message: 'unknown key constructor, ignored' }]);
+  });
+
   test('warns about each unknown key, with its line and a suggestion', () => {
     const { warnings } = parseZooCfg(`${LEAST}ticktime=1\nfoo.bar.baz=2\nadmin.portUnification=true`, 'zoo.cfg');
     expect(warnings).toEqual([

@@ -27,6 +27,7 @@ function submit(tasks: Tasks) {
       reeve: tasks,
       signal: new AbortController().signal,
       caller: { kind: 'key', id: 'test', name: 'test', rights: toRights(RIGHTS) },
+      audit: { onReplay: () => {}, end: () => {} },
       prepare: async (request) => request,
       findForeignIds: async () => new Set(),
       checkDuplicate: async () => {},

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { AuditLog } from '@reeve/console/answers';
 import type { FleetReport } from '@reeve/console/fleet-answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { Statistics } from '@reeve/console/statistics-answers';
@@ -240,6 +241,58 @@ test.each([
   ['PUT /session', 'DELETE, GET, HEAD, POST'],
 ])('%s responds with 405 and Allow: %s', async (route, allow) => {
   expect(await send(route)).toMatchObject({ status: 405, headers: { allow } });
+});
+
+test('of concurrent changes to one revision of a rate limit, only one is made', async () => {
+  const path = '/rates/key/contested';
+  const { revision } = await call<{ revision: string }>(`PUT ${path}`, { rate: '1/s', revision: null });
+  const writes = [first, second, first, second].map((via, at) =>
+    send(`PUT ${path}`, { rate: `${at + 2}/s`, revision }, { via }),
+  );
+  expect((await Promise.all(writes)).map(({ status }) => status).sort()).toEqual([200, 409, 409, 409]);
+  expect((await send(`DELETE ${path}`, { revision })).body).toContain('rate_changed');
+  expect(await call(`DELETE ${path}`)).toMatchObject({ removed: true });
+});
+
+describe('a detached bulk change', () => {
+  /** Starts to cancel tasks at one per second, and closes the connection after the first. */
+  async function startAndLeave(queue: string, tasks: number, key = first.key) {
+    await call('POST /tasks/batch', { tasks: Array.from({ length: tasks }, () => ({ handler: 'nobody', queue })) });
+    const order = { do: 'cancel', filter: { queue }, perSecond: 1, detachAs: queue };
+    const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+    const url = `http://127.0.0.1:${first.port}/api/v1/tasks/change`;
+    const { body } = await fetch(url, { method: 'POST', headers, body: JSON.stringify(order) });
+    for await (const _ of body ?? []) break;
+    return order;
+  }
+
+  const expectStopped = (queue: string) =>
+    eventuallyPasses(async () =>
+      expect((await call<AuditLog>('GET /audit?action=tasks.cancel&outcome=unknown')).entries[0]).toMatchObject({
+        reason: 'stopped',
+        about: { tasks: 60, done: expect.any(Number), filter: { queue: [queue] } },
+      }),
+    );
+
+  test('runs to its end without its client, and a repeat follows it', async () => {
+    const order = await startAndLeave('left', 3);
+    const lines = (await send('POST /tasks/change', order)).body.trim().split('\n');
+    expect(JSON.parse(lines.at(-1) ?? '')).toMatchObject({ done: 3, tasks: 3 });
+  });
+
+  test('is stopped through another console, and cannot start again', async () => {
+    const order = await startAndLeave('halted', 60);
+    await call('POST /tasks/change/stop', { name: 'halted' }, { via: second });
+    await expectStopped('halted');
+    expect((await send('POST /tasks/change', order)).body).toContain('change_stopped');
+  });
+
+  test('ends with its API key', async () => {
+    const { key } = await call<{ key: string }>('POST /tokens', { name: 'brief', may: ['operate'] });
+    await startAndLeave('revoked', 60, key);
+    await call('DELETE /tokens/brief');
+    await expectStopped('revoked');
+  });
 });
 
 describe('fleets', () => {

@@ -1,4 +1,3 @@
-/** Every change that the pages can make: its request, the equivalent command, its confirmation and its undo. */
 import type {
   Backfill,
   ChangeProgress,
@@ -10,6 +9,7 @@ import type {
   QueueSummary,
   Removal,
 } from '@reeve/console/answers';
+import type { FleetReport } from '@reeve/console/fleet-answers';
 import { formatDuration } from '@reeve/console/moment';
 import type { RetryFlags, ScheduleReport } from '@reeve/sdk';
 import { countText } from '../components/text/format.ts';
@@ -22,12 +22,14 @@ declare const listed: unique symbol;
 interface Definition<T> {
   /** The outcome of a list of requests is a list of settled results. */
   readonly request: WriteRequest | readonly WriteRequest[];
-  /** The state that the change is about, where the request does not name it. */
+  /** Sending it a second time would create more work, rather than set the same state. */
+  readonly addsWork?: true;
+  /** The state that the change is about, where the request does not name it. In another state, it is a new change. */
   readonly shown?: unknown;
   readonly command?: string;
   /** The confirmation. Absent where the page shows the response itself. */
   done?(response: T): string;
-  readonly undo?: (() => Change) | undefined;
+  undo?(response: T): Change;
 }
 
 /** Only this file can make one. */
@@ -52,11 +54,11 @@ function write(method: WriteRequest['method'], segments: readonly string[], body
 }
 
 export function submitTask(body: object): Change<Submitted> {
-  return define({ request: write('POST', ['tasks'], body) });
+  return define({ request: write('POST', ['tasks'], body), addsWork: true });
 }
 
 export function submitWorkflow(body: object): Change<Submitted> {
-  return define({ request: write('POST', ['workflows'], body) });
+  return define({ request: write('POST', ['workflows'], body), addsWork: true });
 }
 
 /** The run of a task that the page has shown. */
@@ -72,6 +74,7 @@ function toRetry({ taskId, finishedAt }: ShownRun, flags: RetryFlags = {}): Writ
 export function retryTask(run: ShownRun, flags: RetryFlags = {}): Change<{ readonly newTaskId?: string }> {
   return define({
     request: toRetry(run, flags),
+    addsWork: true,
     command: toCommand(['tasks retry', run.taskId], flags),
     done: () => 'Retry submitted.',
   });
@@ -111,6 +114,7 @@ export function signalTask(
 ): Change {
   return define({
     request: write('POST', ['tasks', taskId, 'signals', name], body),
+    addsWork: true,
     command: toCommand(['tasks signal', taskId, name], {
       id: body.id,
       wait: body.wait?.name,
@@ -125,6 +129,7 @@ type Results = readonly PromiseSettledResult<unknown>[];
 export function retrySelected(runs: readonly ShownRun[]): Change<Results> {
   return define({
     request: runs.map((run) => toRetry(run)),
+    addsWork: true,
     command: toCommand(['tasks retry', ...runs.map(({ taskId }) => taskId)]),
     done: (results) => summarize('Retried', results),
   });
@@ -154,15 +159,21 @@ export interface BulkChange extends RetryFlags {
   readonly upTo?: number | undefined;
   readonly taskIds?: readonly string[] | undefined;
   readonly listIds?: true;
+  readonly detachAs?: string;
 }
 
 /** The command counts the tasks again, and asks for confirmation. */
 export function changeTasks(body: BulkChange): Change<ChangeProgress> {
-  const { do: verb, filter, once, upTo: _, taskIds: __, listIds: ___, ...flags } = body;
+  const { do: verb, filter, once, upTo: _, taskIds: __, listIds: ___, detachAs: ____, ...flags } = body;
   return define({
     request: write('POST', ['tasks', 'change'], body),
+    addsWork: true,
     command: toCommand([`tasks ${verb}`], toFilterFields(filter), { includeOnce: once !== undefined }, flags),
   });
+}
+
+export function stopChange(name: string): Change {
+  return define({ request: write('POST', ['tasks', 'change', 'stop'], { name }), done: () => 'Bulk change stopped.' });
 }
 
 function toHoldCommand(noun: string, name: string, hold: Hold, verb = 'pause'): string {
@@ -255,14 +266,22 @@ interface Rate {
   readonly burst?: number | undefined;
 }
 
-/** Without `next`, removes the limit. */
-export function setRate({ kind, name }: RateTarget, next: Rate | undefined, before?: Rate): Change {
+export interface RevisedRate extends Rate {
+  readonly revision: string;
+}
+
+/** Without `next`, removes the limit. It is refused unless the limit is still `before`. */
+export function setRate(
+  { kind, name }: RateTarget,
+  next: Rate | undefined,
+  before: RevisedRate | undefined,
+): Change<RevisedRate> {
   const body = next && { rate: next.rate, burst: next.burst };
   return define({
-    request: write(body ? 'PUT' : 'DELETE', ['rates', kind, name], body),
+    request: write(body ? 'PUT' : 'DELETE', ['rates', kind, name], { ...body, revision: before?.revision ?? null }),
     command: toCommand([`${kind}s set`, name], body ?? { rate: 'none' }),
     done: () => `Rate limit for ${kind} ${name} ${body ? `set to ${body.rate}` : 'removed'}.`,
-    undo: () => setRate({ kind, name }, before),
+    undo: (set) => setRate({ kind, name }, before, next && set),
   });
 }
 
@@ -288,6 +307,7 @@ export function closeBreaker({ kind, name }: { readonly kind: string; readonly n
 export function emitEvent(event: string, payload: unknown): Change<Emitted> {
   return define({
     request: write('POST', ['emits'], { event, payload: payload ?? null }),
+    addsWork: true,
     command: toCommand(['events emit', event], { payload: JSON.stringify(payload) }),
     done: ({ tasks }) => `Event ${event} emitted to ${countText(tasks.length, 'subscriber')}.`,
   });
@@ -319,6 +339,7 @@ export function runSchedule({
 }: Pick<ScheduleReport, 'name' | 'manualRuns'>): Change<{ readonly joined?: true }> {
   return define({
     request: write('POST', ['schedules', name, 'run'], {}),
+    addsWork: true,
     shown: manualRuns,
     done: ({ joined }) =>
       joined
@@ -337,12 +358,16 @@ export function backfillSchedule(
 ): Change<Backfill> {
   return define({
     request: write('POST', ['schedules', name, 'backfill'], body),
+    addsWork: true,
     command: toCommand(['schedules backfill', name], { from: body.from, to: body.until, parallel: body.parallel }),
   });
 }
 
+/** The revision of a fleet that the page has shown. */
+type ShownFleet = Pick<FleetReport, 'name' | 'revision'>;
+
 export function scaleFleet(
-  name: string,
+  { name, revision }: ShownFleet,
   body: {
     readonly workers: number | { readonly min: number; readonly max: number };
     readonly comment: string | undefined;
@@ -351,17 +376,17 @@ export function scaleFleet(
   const { workers, comment } = body;
   const size = typeof workers === 'number' ? `${workers}` : `${workers.min}..${workers.max}`;
   return define({
-    request: write('POST', ['fleets', name, 'scale'], body),
+    request: write('POST', ['fleets', name, 'scale'], { ...body, revision }),
     command: toCommand(['fleet scale', name, size], { comment }),
   });
 }
 
 export function rollBackFleet(
-  name: string,
+  { name, revision }: ShownFleet,
   body: { readonly to: number; readonly comment: string | undefined },
 ): Change {
   return define({
-    request: write('POST', ['fleets', name, 'rollback'], body),
+    request: write('POST', ['fleets', name, 'rollback'], { ...body, revision }),
     command: toCommand(['fleet rollback', name], body),
   });
 }
@@ -376,7 +401,11 @@ interface TokenRequest {
 export function createToken(body: TokenRequest): Change<CreatedToken> {
   const { name, may, queues, expiresInMs } = body;
   const flags = { may: may.join(), queue: queues?.join(), expires: expiresInMs && formatDuration(expiresInMs) };
-  return define({ request: write('POST', ['tokens'], body), command: toCommand(['token create', name], flags) });
+  return define({
+    request: write('POST', ['tokens'], body),
+    addsWork: true,
+    command: toCommand(['token create', name], flags),
+  });
 }
 
 export function revokeToken(name: string): Change {

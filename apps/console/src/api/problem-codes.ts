@@ -15,9 +15,10 @@ export type ApiErrorCode =
   | 'too_many_requests'
   | 'method_not_allowed'
   | 'log_masked'
+  | 'change_stopped'
   | 'sign_out_unstored'
   | 'token_exists'
-  | 'schedule_changed'
+  | `${'schedule' | 'rate' | 'fleet'}_changed`
   | 'token_unknown';
 
 export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
@@ -38,7 +39,10 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   task_exists: 409,
   token_exists: 409,
   schedule_changed: 409,
+  rate_changed: 409,
+  fleet_changed: 409,
   log_masked: 409,
+  change_stopped: 409,
   task_duplicate: 409,
   task_finished: 409,
   task_not_finished: 409,

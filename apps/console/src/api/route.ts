@@ -26,8 +26,11 @@ export interface RequestContext<Query, Body> {
   readonly signal: AbortSignal;
   /** Called for each task that is authorized, for the audit log. The steps of a workflow have a depth above 0. */
   readonly onSubmit?: (request: TaskRequest, depth: number) => void;
-  /** Called when an earlier request with the same idempotency key has made the change, and has its audit entry. */
-  readonly onReplay?: () => void;
+  /**
+   * Called when an earlier request has made the change, and has its audit entry. `index` names one of the submitted
+   * tasks. Default: the first.
+   */
+  readonly onReplay?: (index?: number) => void;
   /** Checks the credentials again. @throws ApiError if they have ended */
   readonly authenticate: () => Promise<unknown>;
   /** Runs a long wait without counting against the caller's concurrency limit. */
@@ -94,21 +97,22 @@ export interface ApiRoute extends RouteDescription {
   readonly run: (context: RequestContext<never, never>) => Promise<unknown>;
   /** Answers a repeated request with the current state, for a response that has payloads and so must not be stored. */
   readonly reread?: (context: RequestContext<never, never>) => Promise<unknown>;
+  /** Returns the name under which the change continues after its connection has closed. */
+  readonly detachAs?: (context: RequestContext<never, never>) => string | undefined;
   /** Handles a request body of JSON lines. */
   readonly lines?: (input: Readable, context: RequestContext<unknown, undefined>) => AsyncIterable<object>;
 }
 
 interface Definition<Query extends z.ZodObject, Body extends z.ZodType | undefined>
-  extends Omit<ApiRoute, 'query' | 'body' | 'run' | 'about'> {
+  extends Omit<ApiRoute, 'query' | 'body' | 'run' | 'about' | 'detachAs'> {
   readonly query?: Query;
   readonly body?: Body;
-  readonly run: (
-    context: RequestContext<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>,
-  ) => Promise<unknown>;
-  readonly about?: (
-    context: RequestContext<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>,
-  ) => Readonly<Record<string, unknown>> | undefined;
+  readonly run: (context: ContextOf<Query, Body>) => Promise<unknown>;
+  readonly about?: (context: ContextOf<Query, Body>) => Readonly<Record<string, unknown>> | undefined;
+  readonly detachAs?: (context: ContextOf<Query, Body>) => string | undefined;
 }
+
+type ContextOf<Query, Body> = RequestContext<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>;
 
 /** Defines a route whose handler is typed by its schemas. */
 export function route<Query extends z.ZodObject = z.ZodObject, Body extends z.ZodType | undefined = undefined>(

@@ -15,40 +15,53 @@ type Context = RequestContext<unknown, unknown>;
 const recorded = new WeakSet<object>();
 
 /** Runs a route, and records a change with its outcome before the response is sent. Worker traffic is not recorded. */
-export function auditRequest<T>(route: ApiRoute, context: Context, run: (context: Context) => Promise<T>): Promise<T> {
-  if (route.method === 'GET' || route.may === 'work') return run(context);
-  const about = route.about === undefined ? context.params : route.about(context as RequestContext<never, never>);
-  if (about === undefined) return run(context);
-  const call = `${route.method} ${route.path}`;
-  if (describeRoute(call, {}).action === 'task.submit') return auditSubmits({ context, call, about }, run);
-  const details = [about];
-  const onReplay = () => void details.pop();
-  return auditChange({ ...context, call, listDetails: () => details }, () => run({ ...context, onReplay }));
+export function auditRequest(route: ApiRoute, context: RequestContext<never, never>): Promise<unknown> {
+  if (route.method === 'GET' || route.may === 'work') return route.run(context);
+  const about = route.about === undefined ? context.params : route.about(context);
+  if (about === undefined) return route.run(context);
+  const tasks: AuditDetails[][] = [];
+  const replayed = new Set<number>();
+  const watch = {
+    onReplay: (index = 0) => void replayed.add(index),
+    ...(describeRoute(context.call, {}).action === 'task.submit' && { onSubmit: collectSubmits(tasks) }),
+  };
+  // `about` describes a submit only if it fails before it has named a task.
+  const listDetails = () => (tasks.length > 0 ? tasks : [[about]]).filter((_, index) => !replayed.has(index)).flat();
+  return auditChange({ ...context, listDetails }, () => route.run({ ...context, ...watch }));
 }
 
-interface Submits {
-  readonly context: Context;
-  readonly call: string;
-  /** Describes the request if it fails before it has named a task. */
-  readonly about: AuditDetails;
-  readonly isStream?: boolean;
+/** Adds the entries of each authorized task to `tasks`: its own, and one for each command among the steps of a workflow. */
+function collectSubmits(tasks: AuditDetails[][]) {
+  return (request: TaskRequest, depth: number) => {
+    if (depth === 0) tasks.push([]);
+    if (depth === 0 || !('handler' in request)) tasks.at(-1)?.push(summarizeSubmission(request));
+  };
 }
 
-/** Records each task that `run` authorizes, and each command among the steps of a workflow. */
-export function auditSubmits<T>(
-  { context, about, ...rest }: Submits,
-  run: (context: Context) => Promise<T>,
-): Promise<T> {
-  const tasks: AuditDetails[] = [];
-  const onSubmit = (request: TaskRequest, depth: number) => {
-    if (depth === 0 || !('handler' in request)) tasks.push(summarizeSubmission(request));
-  };
-  let isReplay = false;
-  const onReplay = () => {
-    isReplay = true;
-  };
-  const listDetails = () => (isReplay ? [] : tasks.length > 0 ? tasks : [about]);
-  return auditChange({ ...context, ...rest, listDetails }, () => run({ ...context, onSubmit, onReplay }));
+/** Records the lines of a streamed submit with their outcomes. They are submitted in batches, so none waits for its entry. */
+export class LineAudit {
+  readonly #context: Context;
+  readonly #open = new Map<number, AuditDetails[][]>();
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Returns the context with which a line is authorized. */
+  watch(line: number): Context {
+    return { ...this.#context, onSubmit: collectSubmits(this.#open.getOrInsert(line, [])) };
+  }
+
+  /** Forgets a line whose task an earlier request has submitted. */
+  onReplay(line: number): void {
+    this.#open.delete(line);
+  }
+
+  /** Records the lines since the last call. @param findReason returns the error code of a line that has failed */
+  end(findReason: (line: number) => string | undefined): void {
+    for (const [line, tasks] of this.#open) void noteAll(this.#context, tasks.flat(), findReason(line));
+    this.#open.clear();
+  }
 }
 
 interface Change {
@@ -57,29 +70,31 @@ interface Change {
   readonly call: string;
   /** Returns the details of each entry, once the change has ended. */
   readonly listDetails: () => readonly AuditDetails[];
-  /** The lines of a stream are submitted in batches, so none waits for its entry. */
-  readonly isStream?: boolean | undefined;
 }
 
 /** The entry does not depend on the client, whose disconnect may interrupt a change that has taken effect. */
 export async function auditChange<T>(change: Change, run: () => Promise<T>): Promise<T> {
-  const { state, caller, call, listDetails, isStream } = change;
-  const note = async (reason?: string) => {
-    const ending = reason === undefined ? {} : { outcome: toOutcome(reason), reason };
-    const notes = listDetails().map((about) => ({ caller, call, about, ...describeRoute(call, about), ...ending }));
-    const stored = Promise.all(notes.map((one) => state.audit.note(one)));
-    if (isStream !== true) await stored;
-    state.shared.forget('audit');
-  };
   try {
     const result = await run();
-    await note();
+    await noteAll(change, change.listDetails());
     return result;
   } catch (error) {
     recorded.add(Object(error));
-    await note(toProblemDetails(error).code);
+    await noteAll(change, change.listDetails(), toProblemDetails(error).code);
     throw error;
   }
+}
+
+async function noteAll(
+  { state, caller, call }: Omit<Change, 'listDetails'>,
+  details: readonly AuditDetails[],
+  reason?: string,
+): Promise<void> {
+  const ending = reason === undefined ? {} : { outcome: toOutcome(reason), reason };
+  await Promise.all(
+    details.map((about) => state.audit.note({ caller, call, about, ...describeRoute(call, about), ...ending })),
+  );
+  state.shared.forget('audit');
 }
 
 /** Records the refusal of any route, and the failure of a change that did not get as far as `auditChange`. */

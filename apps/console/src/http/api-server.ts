@@ -213,10 +213,10 @@ function addRoute(
         return sendLines(reply, route.lines(await receiveLines(request), lines), logger);
       }
       const query = validate(route.query, withTags(request.query), Object.keys(route.query.shape));
-      const whole = { ...context, query, body: parseBody(route, request.body) };
-      const response = await replayChange(route, whole as RequestContext<never, never>, () =>
-        auditRequest(route, whole, (given) => route.run(given as RequestContext<never, never>)),
-      );
+      const whole = { ...context, query, body: parseBody(route, request.body) } as RequestContext<never, never>;
+      const start = (given: typeof whole) => replayChange(route, given, () => auditRequest(route, given));
+      const name = route.detachAs?.(whole);
+      const response = await (name === undefined ? start(whole) : state.detached.run(name, whole, start));
       if (route.contentType === 'text/event-stream') return reply.send(response);
       if (response instanceof TextResponse) return sendText(reply, response);
       if (typeof response === 'object' && response !== null && Symbol.asyncIterator in response)

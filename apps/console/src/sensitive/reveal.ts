@@ -8,8 +8,8 @@ import type { TaskSpec } from '@reeve/tasks';
 import { containsMask, MASK } from '@reeve/tasks';
 import * as z from 'zod';
 import { ApiError } from '../api/api-error.ts';
+import { toRevision } from '../api/revision.ts';
 import type { RequestContext } from '../api/route.ts';
-import { toRevision } from '../api/schedule-revision.ts';
 import type { Actor } from '../audit/audit.ts';
 import { describeCaller, hasRight } from '../auth/caller.ts';
 import { hideForeignTexts } from '../auth/foreign-errors.ts';
@@ -124,7 +124,7 @@ export async function showSchedules(
   const masked = await maskSchedules(context, reports);
   return reports.map((report, at) => ({
     ...redactSchedule(context.caller, masked[at] as ScheduleReport),
-    revision: toRevision(context.state, report),
+    revision: toRevision(context.state, 'schedule', report),
   }));
 }
 

@@ -3,13 +3,35 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { eventuallyPasses } from '@reeve/testkit';
 import { browserPath } from '../../browser.ts';
 import { expectCount, expectFlawless } from '../../page-assertions.ts';
-import { expectOnce, fillDialog, findButton, MISHAPS, type Row, type Stage, startStage } from './action-stage.ts';
+import { addFleet } from '../fleet-fixture.ts';
+import {
+  expectOnce,
+  fillDialog,
+  findButton,
+  MISHAPS,
+  type Row,
+  type Stage,
+  startSlowRetry,
+  startStage,
+} from './action-stage.ts';
 import { ACTION_ROWS } from './action-table.ts';
 
 let stage: Stage;
 
 function expectText(text: string | RegExp): Promise<void> {
   return stage.page.getByText(text).first().waitFor();
+}
+
+/** Lets the next such request take effect, and drops its response. */
+async function loseResponse(url: string): Promise<void> {
+  await stage.page.route(
+    url,
+    async (route) => {
+      await route.fetch({ headers: { ...(await route.request().allHeaders()), 'sec-fetch-site': 'same-origin' } });
+      await route.abort();
+    },
+    { times: 1 },
+  );
 }
 
 test('every change that the pages can make has a row in the table of actions', () => {
@@ -27,7 +49,7 @@ test('every change that the pages can make has a row in the table of actions', (
     expectOnce(stage, ACTION_ROWS.runSchedule as Row, mishap),
   );
 
-  test('a repeated request neither reverts a later change nor submits a batch twice', async () => {
+  test('a repeated request neither reverts a later change nor submits or audits a batch twice', async () => {
     const { send, key, ask, list } = stage;
     const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json', 'idempotency-key': 'one' };
     const write = (method: string, path: string, body: object) =>
@@ -37,9 +59,19 @@ test('every change that the pages can make has a row in the table of actions', (
     expect((await write('PATCH', '/queues/late', { limit: 1 })).body).toBe(first.body);
     expect((await write('PATCH', '/queues/late', { limit: 3 })).status).toBe(400);
     expect(await ask('/queues/late', { paused: false }, 'PATCH')).toMatchObject({ limit: 2 });
-    const batch = { tasks: [1, 2].map(() => ({ handler: 'count', queue: 'late' })) };
+    const batch = { tasks: [1, 2].map(() => ({ handler: 'late', queue: 'late' })) };
     expect((await write('POST', '/tasks/batch', batch)).body).toBe((await write('POST', '/tasks/batch', batch)).body);
     await eventuallyPasses(async () => expect(await list('queue=late')).toHaveLength(2));
+    const lines = {
+      method: 'POST',
+      headers: { ...headers, 'content-type': 'application/x-ndjson' },
+      body: [...batch.tasks, { handler: 'late', queue: 'late', unique: 'own' }]
+        .map((task) => JSON.stringify(task))
+        .join('\n'),
+    };
+    for (let tries = 0; tries < 2; tries += 1) await send('/api/v1/tasks', lines);
+    const { entries } = await ask<{ entries: { times: number }[] }>('/audit?object=handler:late');
+    expect(entries.reduce((sum, { times }) => sum + times, 0)).toBe(5);
   });
 
   test('a selection retries only the failed runs that it has shown', async () => {
@@ -222,14 +254,7 @@ test('every change that the pages can make has a row in the table of actions', (
   test('Retry runs a task again once the page shows the run of an unanswered retry', async () => {
     const { page, open, finish, countRuns } = stage;
     await open(`/tasks/${await finish('fail', 'later')}`);
-    await page.route(
-      '**/retry',
-      async (route) => {
-        await route.fetch({ headers: { ...(await route.request().allHeaders()), 'sec-fetch-site': 'same-origin' } });
-        await route.abort();
-      },
-      { times: 1 },
-    );
+    await loseResponse('**/retry');
     await findButton(page, 'Retry').click();
     await expectText('may have been applied');
     await expectText('Retried at');
@@ -237,27 +262,43 @@ test('every change that the pages can make has a row in the table of actions', (
     await eventuallyPasses(() => expect(countRuns('later')).toBe(3));
   });
 
-  test('the browser asks before a reload stops a bulk change, and the audit log has its counts', async () => {
-    const { page, open, finish, ask, list } = stage;
-    await Promise.all(Array.from({ length: 30 }, () => finish('fail', 'slow')));
-    await eventuallyPasses(async () => expect(await list('tag.name=slow&state=failed')).toHaveLength(30));
-    await open('/tasks?tag.name=slow');
-    const button = await fillDialog(page, 'Retry all…');
-    await page.getByLabel('Rate limit').selectOption('1');
-    await button.click();
-    await expectText(/Retried [1-9]/);
-    const asked: string[] = [];
-    page.once('dialog', (dialog) => {
-      asked.push(dialog.type());
-      void dialog.accept();
-    });
+  test('Pause takes effect after its response was lost and a colleague has resumed', async () => {
+    const { page, open, reeve } = stage;
+    await reeve.schedules.put('twice', { every: '300d', task: { handler: 'count' } });
+    await open('/schedules/twice');
+    await loseResponse('**/pause');
+    await findButton(page, 'Pause: twice').click();
+    await expectText('may have been applied');
+    await stage.ask('/schedules/twice/resume', {});
+    await findButton(page, 'Pause: twice').click();
+    await expectText('Schedule twice paused.');
+    expect(await reeve.schedules.get('twice')).toHaveProperty('paused.since');
+  });
+
+  test('the rate and fleet forms do not overwrite what a colleague has saved meanwhile', async () => {
+    const { page, open, ask, connect } = stage;
+    await ask('/rates/queue/race', { rate: '1/s' }, 'PUT');
+    await open('/queues/race');
+    const save = await fillDialog(page, 'Set rate: queue race', { Rate: '2/s' });
+    await ask('/rates/queue/race', { rate: '3/s' }, 'PUT');
+    await expectText('3/s, burst 3');
+    await save.click();
+    await expectText('The rate limit was changed in the meantime');
+    await addFleet(connect, '');
+    await open('/fleets/images');
+    const scale = await fillDialog(page, 'Scale…', { Workers: '7' });
+    await ask('/fleets/images/scale', { workers: 5 });
+    await expectText('Revision 3');
+    await scale.click();
+    await expectText('The fleet was changed in the meantime');
+  });
+
+  test('a bulk change continues after a reload', async () => {
+    const { page, countRuns } = stage;
+    await startSlowRetry(stage, 'slow');
     await page.reload();
-    expect(asked).toEqual(['beforeunload']);
-    await eventuallyPasses(async () =>
-      expect(await ask('/audit?action=tasks.retry&outcome=unknown')).toMatchObject({
-        entries: [{ reason: 'stopped', about: { tasks: 30, done: expect.any(Number) } }],
-      }),
-    );
+    const runs = countRuns('slow');
+    await eventuallyPasses(() => expect(countRuns('slow')).toBeGreaterThan(runs + 1));
   });
 
   test('a schedule remembers its manual runs across a pause', async () => {

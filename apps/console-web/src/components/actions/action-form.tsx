@@ -31,7 +31,7 @@ export function ActionForm<T>(
   props: ActionFormProps<T> & { readonly class?: string; readonly buttons?: ComponentChildren },
 ) {
   const { verb, change, plan, onDone } = props;
-  const { isBusy, errorText, run } = useAction();
+  const { isBusy, error, run } = useAction('form');
   const form = useRef<HTMLFormElement>(null);
   const [command, setCommand] = useState<string>();
   const build = () => change(readFields(form.current as HTMLFormElement));
@@ -46,7 +46,7 @@ export function ActionForm<T>(
     <form ref={form} class={props.class} onInput={update} onSubmit={submit}>
       {props.children}
       <Command text={command} />
-      <Failure text={plan?.error ? describeFailure(plan.error) : errorText} />
+      <Failure of={plan?.error ?? error} />
       <div class="actions">
         {props.buttons}
         {/* A disabled button would lose the focus. */}
@@ -67,11 +67,11 @@ export function Command({ text }: { readonly text: string | undefined }) {
   );
 }
 
-export function Failure({ text }: { readonly text: string }) {
-  if (text === '') return null;
+export function Failure({ of: error }: { readonly of: RequestError | undefined }) {
+  if (error === undefined) return null;
   return (
     <p class="error-text message" role="alert">
-      {text}
+      {describeFailure(error)}
     </p>
   );
 }

@@ -14,8 +14,15 @@ interface Notice {
 
 export const notice = new Store<Notice | undefined>(undefined);
 
-/** For each resource, such as `/schedules/nightly`, the latest change if its outcome is unknown. */
-const unanswered = new Map<string, { readonly change: Change; readonly key: string }>();
+interface Attempt {
+  readonly change: Change;
+  readonly key: string;
+  /** The open form that has sent it or, after the press of a button, the change itself, which "Try again" resends. */
+  readonly origin: object;
+}
+
+/** For each resource, such as `/schedules/nightly`, the latest attempt if its outcome is unknown. */
+const unanswered = new Map<string, Attempt>();
 
 address.follow(() => {
   notice.set(undefined);
@@ -24,51 +31,62 @@ address.follow(() => {
 
 interface RunOptions<T> extends Omit<WriteOptions<T>, 'key'> {
   readonly onDone?: ((response: T) => void) | undefined;
-  /** Default: keep it in `errorText`. */
-  readonly onError?: (error: RequestError, change: Change<T> | undefined) => void;
+  /** Returns true if it has dealt with the error. */
+  readonly onRefused?: ((error: RequestError) => boolean) | undefined;
 }
 
-/** Makes one change at a time. This is the only way in which a page writes. */
-export function useAction() {
-  const [{ isBusy, errorText }, setState] = useState({ isBusy: false, errorText: '' });
+/**
+ * Makes one change at a time. This is the only way in which a page writes. A form shows `error` itself and is submitted
+ * again. The failure of a button goes to the page's notice.
+ */
+export function useAction(control: 'form' | 'button') {
+  const [{ isBusy, error }, setState] = useState<{ isBusy: boolean; error?: RequestError }>({ isBusy: false });
   // The state changes only with the next render, which a second event can precede.
   const lock = useRef(false);
   /** @param build throws a `RequestError` for invalid input */
-  const run = async <T>(build: () => Change<T>, { onDone, onError, ...options }: RunOptions<T> = {}) => {
+  const run = async <T>(build: () => Change<T>, { onDone, onRefused, ...options }: RunOptions<T> = {}) => {
     if (lock.current) return;
     lock.current = true;
-    setState({ isBusy: true, errorText: '' });
+    setState({ isBusy: true });
     const { path } = address.value;
-    let [change, failure]: [Change<T> | undefined, string] = [undefined, ''];
+    let change: Change<T> | undefined;
     try {
       change = build();
-      const { response, sent } = await sendOnce(change, options).finally(reloadReads);
+      const origin = control === 'form' ? lock : change;
+      const { response, sent } = await sendOnce(change, origin, options).finally(reloadReads);
       // A user who has left the page is not taken anywhere else.
       if (address.value.path === path) onDone?.(response);
-      notice.set(sent.done && { text: sent.done(response), offer: toUndoOffer(sent) });
-    } catch (error) {
-      if (onError === undefined) failure = describeFailure(error as RequestError);
-      else onError(error as RequestError, change);
+      notice.set(sent.done && { text: sent.done(response), offer: toUndoOffer(sent, response) });
+      setState({ isBusy: false });
+    } catch (thrown) {
+      const error = thrown as RequestError;
+      if (control === 'button' && !onRefused?.(error)) notice.set(toFailureNotice(error, change));
+      setState({ isBusy: false, error });
     }
     lock.current = false;
-    setState({ isBusy: false, errorText: failure });
   };
-  return { isBusy, errorText, run };
+  return { isBusy, error, run };
 }
 
-function toUndoOffer({ undo }: Change): Notice['offer'] {
+function toFailureNotice(error: RequestError, sent: Change | undefined): Notice {
+  const offer =
+    sent && error instanceof UnansweredError ? ({ verb: 'Try again', change: () => sent } as const) : undefined;
+  return { text: describeFailure(error, '"Try again"'), isError: true, offer };
+}
+
+function toUndoOffer({ undo }: Change, response: unknown): Notice['offer'] {
   // Without a confirmation of its own, an undo removes the notice.
   const silence = ({ done: _, ...change }: Change) => change;
-  return undo && { verb: 'Undo', change: () => silence(undo()) };
+  return undo && { verb: 'Undo', change: () => silence(undo(response)) };
 }
 
 /** A change that may have been applied. Repeating it sends the same idempotency key. */
 export class UnansweredError extends RequestError {}
 
-async function sendOnce<T>(change: Change<T>, options: Omit<WriteOptions<T>, 'key'>) {
+async function sendOnce<T>(change: Change<T>, origin: object, options: Omit<WriteOptions<T>, 'key'>) {
   const resource = [change.request].flat()[0]?.path.split('/', 3).join('/') ?? '';
   const before = unanswered.get(resource);
-  const attempt = before && identify(before.change) === identify(change) ? before : { change, key: createKey() };
+  const attempt = before && isRepeat(before, change, origin) ? before : { change, key: createKey() };
   const { key, change: sent } = attempt;
   unanswered.delete(resource);
   try {
@@ -78,7 +96,7 @@ async function sendOnce<T>(change: Change<T>, options: Omit<WriteOptions<T>, 'ke
     return { response, sent };
   } catch (error) {
     if (isRefusal(error)) throw error;
-    unanswered.set(resource, attempt);
+    unanswered.set(resource, { ...attempt, origin });
     const { message, problem } = error as RequestError;
     throw new UnansweredError({ detail: message, ...(problem?.advice && { advice: problem.advice }) });
   }
@@ -91,9 +109,13 @@ async function sendEach(requests: readonly WriteRequest[], key: string) {
   return results;
 }
 
-/** Once the page shows a newer run, the same button stands for a new change. "Try again" keeps the old one. */
-function identify({ request, shown }: Change): string {
-  return JSON.stringify([request, shown]);
+/**
+ * Whether a change continues an unanswered attempt. From another origin, only a change that adds work does. Any other
+ * sets a state, which a colleague may have reverted since, so it must be applied again.
+ */
+function isRepeat(before: Attempt, change: Change, origin: object): boolean {
+  const identify = ({ request, shown }: Change) => JSON.stringify([request, shown]);
+  return identify(before.change) === identify(change) && (before.origin === origin || change.addsWork === true);
 }
 
 function isRefusal(error: unknown): boolean {

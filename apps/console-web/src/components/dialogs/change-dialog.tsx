@@ -1,13 +1,13 @@
 import type { ChangePreview, ChangeProgress, TaskSummary } from '@reeve/console/answers';
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { request } from '../../data/api.ts';
 import { fixTimes } from '../../data/change-command.ts';
-import { type BulkChange, changeTasks } from '../../data/changes.ts';
+import { type BulkChange, changeTasks, stopChange } from '../../data/changes.ts';
 import { narrowToOperable } from '../../data/operable.ts';
 import { findLimit } from '../../data/session.ts';
 import { Store, useStore } from '../../data/store.ts';
 import { Command, Failure } from '../actions/action-form.tsx';
-import { describeFailure, useAction, usePlan } from '../actions/use-action.ts';
+import { createKey, UnansweredError, useAction, usePlan } from '../actions/use-action.ts';
 import { Completeness } from '../panels/completeness.tsx';
 import { countText } from '../text/format.ts';
 import { State } from '../text/status.tsx';
@@ -66,14 +66,11 @@ function useBulkChange(asked: PendingChange) {
   const [tried, setTried] = useState<ChangeProgress>();
   const [controller] = useState(() => new AbortController());
   useEffect(() => () => controller.abort(), [controller]);
-  const { run, ...action } = useAction();
-  // Leaving the page stops the change.
-  useLayoutEffect(() => {
-    if (!action.isBusy) return;
-    const ask = (event: Event) => event.preventDefault();
-    addEventListener('beforeunload', ask);
-    return () => removeEventListener('beforeunload', ask);
-  }, [action.isBusy]);
+  const { run, ...action } = useAction('form');
+  const [detachAs] = useState(createKey);
+  const stopping = useAction('button');
+  // Without a response, the change may still be running.
+  const mayBeRunning = action.isBusy || action.error instanceof UnansweredError;
   const choice = {
     do: asked.do,
     filter,
@@ -103,19 +100,25 @@ function useBulkChange(asked: PendingChange) {
     progress,
     isDone,
     tried,
+    mayBeRunning,
     command: changeTasks(body).command,
-    runAll: () => run(() => changeTasks(body), { signal, onLine: setProgress, onDone: () => setDone(true) }),
+    close: () => {
+      if (mayBeRunning) void stopping.run(() => stopChange(detachAs));
+      pendingChange.set(undefined);
+    },
+    runAll: () =>
+      run(() => changeTasks({ ...body, detachAs }), { signal, onLine: setProgress, onDone: () => setDone(true) }),
     runOne: () => run(() => changeTasks({ ...body, limit: 1 }), { signal, onLine: () => {}, onDone: setTried }),
   };
 }
 
 function Confirmation({ asked }: { readonly asked: PendingChange }) {
   const bulk = useBulkChange(asked);
-  const { plan, progress, isBusy, isDone, tried } = bulk;
-  const { data: preview, error } = plan;
+  const { plan, progress, isBusy, isDone, tried, close } = bulk;
+  const { data: preview } = plan;
   const [verb, tasks] = [VERBS[asked.do], preview?.tasks ?? 0];
   const isReady = plan.isReady && tasks > 0 && !isBusy && !isDone;
-  const close = () => pendingChange.set(undefined);
+
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (isReady) void bulk.runAll();
@@ -133,10 +136,10 @@ function Confirmation({ asked }: { readonly asked: PendingChange }) {
         </div>
         {(isBusy || progress) && <Outcome progress={progress} what={asked.do} />}
         {isDone && preview?.reading === undefined && <Completeness of={{ reading: progress?.reading }} />}
-        <Failure text={error ? describeFailure(error) : bulk.errorText} />
+        <Failure of={plan.error ?? bulk.error} />
         <div class="actions">
           <button type="button" class="secondary" onClick={close}>
-            {isDone ? 'Close' : isBusy ? 'Stop' : asked.do === 'cancel' ? 'Keep tasks' : 'Cancel'}
+            {isDone ? 'Close' : bulk.mayBeRunning ? 'Stop' : asked.do === 'cancel' ? 'Keep tasks' : 'Cancel'}
           </button>
           {asked.do === 'retry' && tasks > 1 && isReady && (
             <button type="button" class="secondary" onClick={() => void bulk.runOne()}>

@@ -13,15 +13,19 @@ interface Props {
 }
 
 /** Sets a fixed number of workers, or a range for autoscaling. */
-export function ScaleDialog({ fleet: { name, spec }, onClose }: Props) {
+export function ScaleDialog({ fleet, onClose }: Props) {
+  const [{ name, revision, spec }] = useState(fleet);
   const [isAutomatic, setAutomatic] = useState(spec.scale !== undefined);
   const [min, setMin] = useState(String(spec.scale?.min ?? spec.count));
   const [max, setMax] = useState(String(spec.scale?.max ?? spec.count * 2));
   const change = ({ optional }: Fields) =>
-    scaleFleet(name, {
-      workers: isAutomatic ? { min: Number(min), max: Number(max) } : Number(min),
-      comment: optional('comment'),
-    });
+    scaleFleet(
+      { name, revision },
+      {
+        workers: isAutomatic ? { min: Number(min), max: Number(max) } : Number(min),
+        comment: optional('comment'),
+      },
+    );
   const field = (label: string, value: string, onInput: (value: string) => void) => (
     <label class="field">
       {label}
@@ -49,16 +53,13 @@ export function ScaleDialog({ fleet: { name, spec }, onClose }: Props) {
 }
 
 /** Confirms a rollback to a revision. */
-export function RollbackDialog({
-  fleet: { name },
-  to,
-  onClose,
-}: Props & { readonly to: FleetReport['revisions'][number] }) {
+export function RollbackDialog({ fleet, to, onClose }: Props & { readonly to: FleetReport['revisions'][number] }) {
+  const [{ name, revision }] = useState(fleet);
   return (
     <ActionDialog
       title={`Roll back ${name} to revision ${to.revision}?`}
       verb="Roll back"
-      change={({ optional }) => rollBackFleet(name, { to: to.revision, comment: optional('comment') })}
+      change={({ optional }) => rollBackFleet({ name, revision }, { to: to.revision, comment: optional('comment') })}
       onClose={onClose}
     >
       <p>

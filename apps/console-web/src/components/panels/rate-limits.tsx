@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { tasksHref, toQuery } from '../../data/address.ts';
 import { RequestError } from '../../data/api.ts';
+import type { RevisedRate } from '../../data/changes.ts';
 import { type RateTarget, setRate } from '../../data/changes.ts';
 import { useQuery } from '../../data/use-query.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -16,8 +17,7 @@ import { numberText } from '../text/format.ts';
 import { HandlerLink, QueueLink } from '../text/name-links.tsx';
 import { Empty } from '../text/text.tsx';
 
-interface RateLimit extends RateTarget {
-  readonly rate: string;
+interface RateLimit extends RateTarget, RevisedRate {
   readonly limit: number;
   readonly periodMs: number;
   readonly burst: number;
@@ -121,8 +121,9 @@ interface DialogProps {
   readonly onClose: () => void;
 }
 
-function RateDialog({ rates, target, onClose }: DialogProps) {
-  const [before] = useState(target && findRate(rates, target));
+function RateDialog({ rates: current, target, onClose }: DialogProps) {
+  const [rates] = useState(current);
+  const before = target && findRate(rates, target);
   // A default burst must follow the new rate, so it is not offered as a value.
   const ownBurst = before && before.burst !== defaultBurst(before) ? String(before.burst) : '';
   const change = ({ text, optional }: Fields) => {

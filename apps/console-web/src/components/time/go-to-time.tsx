@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { type Filter, navigate, tasksHref } from '../../data/address.ts';
+import { RequestError } from '../../data/api.ts';
 import { useStore } from '../../data/store.ts';
 import { Failure } from '../actions/action-form.tsx';
 import { Dialog } from '../dialogs/dialog.tsx';
@@ -9,11 +10,11 @@ import { parseTypedTime, toUrlTime } from './typed-time.ts';
 /** Jumps to the tasks submitted up to a given time. */
 export function GoToTime({ filter }: { readonly filter: Filter }) {
   const [isOpen, setOpen] = useState(false);
-  const [errorText, setErrorText] = useState('');
+  const [error, setError] = useState<RequestError>();
   const where = useStore(zone);
   const close = () => {
     setOpen(false);
-    setErrorText('');
+    setError(undefined);
   };
   const goThere = async (form: FormData) => {
     // Use the end of the typed interval, so that 02:47 includes that whole minute.
@@ -23,7 +24,7 @@ export function GoToTime({ filter }: { readonly filter: Filter }) {
   };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    goThere(new FormData(event.currentTarget as HTMLFormElement)).catch((error: Error) => setErrorText(error.message));
+    goThere(new FormData(event.currentTarget as HTMLFormElement)).catch(setError);
   };
   return (
     <>
@@ -40,7 +41,7 @@ export function GoToTime({ filter }: { readonly filter: Filter }) {
             <p class="detail" id="time-forms">
               For example 02:47, yesterday 14:00, 2026-12-23 02:47 or 2h ago
             </p>
-            <Failure text={errorText} />
+            <Failure of={error} />
             <div class="actions">
               <button type="button" class="secondary" onClick={close}>
                 Cancel

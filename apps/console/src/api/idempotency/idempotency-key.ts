@@ -1,6 +1,7 @@
 import { createHash, createHmac } from 'node:crypto';
+import type { TaskHandle } from '@reeve/sdk';
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
+import { getSession, SubmittedTask } from '@reeve/sdk/following';
 import { buildSpec, isSameTask, LargeValues, withWorkflowVersion } from '@reeve/sdk/requests';
 import { TaskStore } from '@reeve/task-store';
 import { IDEMPOTENCY_KEY_PREFIX, isTaskId, newTaskId } from '@reeve/tasks';
@@ -147,6 +148,15 @@ export function deriveApiKey(context: Context, createdAt: number): string | unde
 export function scopedKey(context: Context): string | undefined {
   const key = readKey(context);
   return key && JSON.stringify([context.caller.id, context.operationId, context.params, key]);
+}
+
+/**
+ * Whether an earlier request has submitted this task, under its id or its `Idempotency-Key`.
+ *
+ * @param given the request before the key was applied
+ */
+export function isReplay(given: TaskRequest, task: TaskHandle): boolean {
+  return task.joined ? !hasOwnKey(given) : !SubmittedTask.hasMade(task);
 }
 
 /** Whether the task's one deduplication key is in use. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { chunk, codeOf, type Logger, messageOf, tryParseJson } from '@reeve/base';
+import { chunk, codeOf, ignoreCodes, type Logger, messageOf, tryParseJson } from '@reeve/base';
 import { type Coordination, readMany } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import type { Reeve } from '@reeve/sdk';
@@ -55,6 +55,16 @@ export class IdempotencyStore {
       { code: 'invalid_argument', advice },
       'This Idempotency-Key was already used for a different request.',
     );
+  }
+
+  /** Whether a key has been claimed. */
+  has(key: string, now: number): Promise<boolean> {
+    return this.#withClient(async (client, directory) => {
+      const path = `${directory}/${shortHash(key)}`;
+      await client.sync(path);
+      const known = decode((await client.getData(path).catch(ignoreCodes('no_node')))?.data ?? null);
+      return known !== undefined && !isExpired(known, now);
+    });
   }
 
   /** Stores the response to replay for a claimed key. */

@@ -20,6 +20,7 @@ import { countWorkerOutcomes, findFailing, type WorkerOutcomes } from '../../ove
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
+import { requireRevision } from '../revision.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
 import * as responses from '../schemas/fleet-responses.ts';
 import { fleets as fleetList } from '../schemas/responses.ts';
@@ -31,6 +32,11 @@ const LOG_TIMEOUT_MS = 5_000;
 
 const workerCount = z.int().min(0).max(WORKERS_MAX);
 const comment = z.string().max(COMMENT_MAX).optional().describe('Comment on the new revision.');
+
+const revision = z
+  .int()
+  .optional()
+  .describe('Change the fleet only if this is its current revision. Otherwise the request fails with `fleet_changed`.');
 
 const scaleRequest = z.strictObject({
   workers: z
@@ -45,6 +51,7 @@ const scaleRequest = z.strictObject({
     )
     .meta({ description: 'A fixed number of workers, or a range for autoscaling by backlog.', examples: [4] }),
   comment,
+  revision,
 });
 
 const logQuery = z.strictObject({
@@ -123,6 +130,7 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
         .min(1)
         .meta({ description: 'Revision to restore.', examples: [1] }),
       comment,
+      revision,
     }),
     response: responses.revisedFleet,
     about: ({ params: { name }, body }) => ({ fleet: name, ...body }),
@@ -177,7 +185,13 @@ function fleetNotFound(name: string): ApiError {
 
 /** Appends a revision with the changed spec. An unchanged spec is not written, which makes a repeat harmless. */
 async function revise(
-  { state, caller, params: { name = '' }, body, signal }: RequestContext<unknown, { comment?: string | undefined }>,
+  {
+    state,
+    caller,
+    params: { name = '' },
+    body,
+    signal,
+  }: RequestContext<unknown, Omit<z.infer<typeof scaleRequest>, 'workers'>>,
   change: (record: FleetRecord) => Pick<FleetRevision, 'spec' | 'isRollback'>,
 ): Promise<z.infer<typeof responses.revisedFleet>> {
   const { connection, layout } = getSession(state.reeve);
@@ -187,6 +201,7 @@ async function revise(
     const [latest, changed] = [latestRevision(fleet.record), change(fleet.record)];
     current = latest.revision;
     if (isDeepStrictEqual(changed.spec, latest.spec)) return undefined;
+    requireRevision('fleet', body.revision, current);
     return { ...changed, author: formatAuthor(caller), ...(body.comment && { comment: body.comment }) };
   };
   const added = await connection.run((client) => new Fleets(client, layout.root).revise(name, plan), { signal });

@@ -1,10 +1,14 @@
 import { checkRate, checkRateTarget, getSession, removeRateLimit, setRateLimit } from '@reeve/sdk/following';
+import { type RateChange } from '@reeve/sdk-core/settings/rate-settings';
 import type { RateTarget } from '@reeve/tasks';
 import * as z from 'zod';
 import { type Caller, describeCaller, formatAuthor, requireQueue } from '../../auth/caller.ts';
+import type { ConsoleState } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
+import { requireRevision, revisionField, toRevision } from '../revision.ts';
+import type { RequestContext } from '../route.ts';
 import { type ApiRoute, route } from '../route.ts';
 
 const target = { kind: z.enum(['queue', 'handler', 'key']), name: z.string() };
@@ -16,6 +20,7 @@ const rateLimit = z
     limit: z.number().meta({ description: 'Task starts, or units of cost, per period.' }),
     periodMs: z.int(),
     burst: z.int().meta({ description: 'How many may start at once after an idle time.' }),
+    revision: z.string().describe('Identifies the limit, for a conditional change.'),
   })
   .meta({ id: 'RateLimit' });
 
@@ -33,7 +38,9 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
       const { queues } = context.caller;
       const all = await readShared(context, 'rates', (options) => context.state.reeve.rates.list(options));
       return {
-        rates: all.filter(({ kind, name }) => queues === undefined || (kind === 'queue' && queues.includes(name))),
+        rates: all
+          .filter(({ kind, name }) => queues === undefined || (kind === 'queue' && queues.includes(name)))
+          .map((rate) => withRevision(context.state, rate)),
       };
     },
   }),
@@ -54,15 +61,13 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
         .min(1)
         .optional()
         .meta({ description: "How many may start at once. Default: one second's worth." }),
+      revision: revisionField('rate'),
     }),
     response: rateLimit,
-    about: ({ params, body }) => ({ ...params, ...body }),
-    run: async ({ state, caller, params, body, signal }) => {
-      const change = {
-        target: toTarget(params, caller),
-        rate: checkRate(body.rate, body.burst),
-        by: formatAuthor(caller),
-      };
+    about: ({ params, body: { rate, burst } }) => ({ ...params, rate, burst }),
+    run: async (context) => {
+      const { state, body, signal } = context;
+      const change = { ...toChange(context), rate: checkRate(body.rate, body.burst) };
       const { connection, layout } = getSession(state.reeve);
       const set = await connection.run((client, request) => setRateLimit(client, layout, { ...change, ...request }), {
         signal,
@@ -70,7 +75,7 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
       state.caches.membership.expire();
       state.overview.expire();
       state.shared.forget('rates');
-      return set;
+      return withRevision(state, set);
     },
   }),
   route({
@@ -81,9 +86,11 @@ export const RATE_ROUTES: readonly ApiRoute[] = [
     operationId: 'removeRateLimit',
     summary: 'Remove a rate limit',
     description: 'A key then has the limit of its family.',
+    body: z.strictObject({ revision: revisionField('rate') }),
     response: z.object({ ...target, removed: z.boolean().meta({ description: 'False if there was no such limit.' }) }),
-    run: async ({ state, caller, params, signal }) => {
-      const change = { target: toTarget(params, caller), by: formatAuthor(caller) };
+    run: async (context) => {
+      const { state, signal } = context;
+      const change = toChange(context);
       const { connection, layout } = getSession(state.reeve);
       const removed = await connection.run(
         (client, request) => removeRateLimit(client, layout, { ...change, ...request }),
@@ -108,4 +115,22 @@ function toTarget({ kind = '', name = '' }: Readonly<Record<string, string>>, ca
       `${describeCaller(caller)} is restricted to queues, so it cannot limit a ${kind}.`,
     );
   return checkRateTarget({ kind, name });
+}
+
+function toChange({
+  state,
+  caller,
+  params,
+  body: { revision },
+}: RequestContext<unknown, { readonly revision?: string | null }>): RateChange {
+  const target = toTarget(params, caller);
+  const check: RateChange['check'] = (limits) => {
+    const current = limits[target.kind].get(target.name);
+    requireRevision('rate', revision, current && toRevision(state, 'rate', current));
+  };
+  return { target, by: formatAuthor(caller), ...(revision !== undefined && { check }) };
+}
+
+function withRevision(state: ConsoleState, limit: object): object {
+  return { ...limit, revision: toRevision(state, 'rate', limit) };
 }

@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { maskedField, showSchedule, showSchedules } from '../../sensitive/reveal.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
+import { requireRevision, revisionField, toRevision } from '../revision.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
-import { requireRevision, toRevision } from '../schedule-revision.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskRequest } from '../schemas/task-request.ts';
 import { summarizeSubmission } from '../tasks/audit-details.ts';
@@ -48,16 +48,7 @@ const fields = {
 
 const isSchedulable = ({ task }: { readonly task: object }): boolean => findSubmitOnlyOption(task) === undefined;
 const schedule = z
-  .strictObject({
-    ...fields,
-    revision: z
-      .string()
-      .nullable()
-      .exactOptional()
-      .describe(
-        'Replace only this `revision`, or with null only create. Otherwise the request fails with `schedule_changed`.',
-      ),
-  })
+  .strictObject({ ...fields, revision: revisionField('schedule') })
   .refine(isSchedulable, {
     path: ['task'],
     error: `a scheduled task cannot set any of ${listOptions('submit').join(', ')}`,
@@ -113,7 +104,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     run: async (context) => {
       const { state, params, signal } = context;
       const report = await state.reeve.schedules.get(scheduleName(params), { signal });
-      return { ...(await showSchedule(context, report)), revision: toRevision(state, report) };
+      return { ...(await showSchedule(context, report)), revision: toRevision(state, 'schedule', report) };
     },
   }),
   route({
@@ -233,7 +224,10 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
       const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, {
         signal,
         by: caller.person ?? caller.name,
-        check: revision === undefined ? undefined : (current) => requireRevision(state, revision, current),
+        check:
+          revision === undefined
+            ? undefined
+            : (current) => requireRevision('schedule', revision, current && toRevision(state, 'schedule', current)),
       });
       state.caches.schedules.expire();
       return (await showSchedules({ state, caller }, [report]))[0];

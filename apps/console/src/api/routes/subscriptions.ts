@@ -47,7 +47,12 @@ export const SUBSCRIPTION_ROUTES: readonly ApiRoute[] = [
       const key = scopedKey(context);
       await authorizeEmit(context, request);
       const plan = { by: formatAuthor(caller), trace: parseTraceHeaders(headers.traceparent, headers.tracestate) };
-      return getEmitter(state.reeve).emit({ ...request, id: request.id ?? (key && hash('sha256', key)) }, plan);
+      const response = await getEmitter(state.reeve).emit(
+        { ...request, id: request.id ?? (key && hash('sha256', key)) },
+        plan,
+      );
+      if (response.duplicate) context.onReplay?.();
+      return response;
     },
   }),
   route({

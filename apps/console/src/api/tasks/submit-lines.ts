@@ -2,13 +2,16 @@ import type { Readable } from 'node:stream';
 import { codeOf, eachLimited } from '@reeve/base';
 import { newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
 import { checkStoredTask } from '@reeve/sdk/requests';
+import { LineAudit } from '../../audit/audit-request.ts';
 import { type Caller, foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError, toProblemDetails } from '../api-error.ts';
+import { isReplay } from '../idempotency/idempotency-key.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
 import { VALUE_BODY_BYTES_MAX } from '../route.ts';
 import type { ProblemDetails } from '../schemas/responses.ts';
 import { pickTaskSchema } from '../schemas/task-request.ts';
 import { validate } from '../schemas/validate.ts';
+import { toSubmitResponse } from './submit-task.ts';
 
 const IN_FLIGHT = 16;
 /** Errors that concern a single task rather than its whole batch. */
@@ -23,14 +26,15 @@ export type LineResponse =
 interface ParsedLine {
   readonly line: number;
   readonly request: TaskRequest;
-  /** Whether its deduplication key comes from the `Idempotency-Key`. */
-  readonly isKeyed: boolean;
+  /** The request before the `Idempotency-Key` was applied. */
+  readonly given: TaskRequest;
 }
 
 interface BatchOptions {
   readonly reeve: Pick<Reeve, 'submitAll'>;
   readonly signal: AbortSignal;
   readonly caller: Caller;
+  readonly audit: Pick<LineAudit, 'onReplay' | 'end'>;
   /** Authorizes a task and applies the `Idempotency-Key` to it. */
   readonly prepare: (request: TaskRequest, line: number) => Promise<TaskRequest>;
   /** Returns the ids that the caller may not use. */
@@ -48,13 +52,18 @@ export async function* submitLines(options: BatchOptions, input: Readable): Asyn
   let answered = 0;
   try {
     for await (const texts of readLines(input)) {
-      yield* await submitChunk(options, texts, answered + 1);
+      const responses = await submitChunk(options, texts, answered + 1);
+      const reasons = new Map(responses.flatMap((one) => ('problem' in one ? [[one.line, one.problem.code]] : [])));
+      options.audit.end((line) => reasons.get(line));
+      yield* responses;
       answered += texts.length;
     }
   } catch (error) {
     // Drain the input: some clients read the response only after sending the whole request.
     input.resume();
-    yield { line: answered + 1, problem: toProblemDetails(error) };
+    const problem = toProblemDetails(error);
+    options.audit.end(() => problem.code);
+    yield { line: answered + 1, problem };
   }
 }
 
@@ -73,10 +82,10 @@ async function submitChunk(
       if (text.trim() === '') continue;
       const given = parseTask(text);
       const request = await options.prepare(given, line);
-      const isKeyed = request.unique !== given.unique;
+
       if (request.id !== undefined) withIds.push(request);
-      if ((request.id ?? request.unique ?? request.debounce) === undefined) plain.push({ line, request, isKeyed });
-      else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, isKeyed });
+      if ((request.id ?? request.unique ?? request.debounce) === undefined) plain.push({ line, request, given });
+      else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, given });
     } catch (error) {
       rejected.push({ line, problem: toProblemDetails(error) });
     }
@@ -90,17 +99,20 @@ async function submitChunk(
 }
 
 async function submitTogether(
-  { reeve, caller, signal, checkDuplicate }: BatchOptions,
+  { reeve, caller, signal, audit, checkDuplicate }: BatchOptions,
   lines: readonly ParsedLine[],
+  { isSecondTry = false } = {},
 ): Promise<readonly LineResponse[]> {
   const requests = lines.map(({ request }) => request);
   const handles = await reeve.submitAll(requests, { signal, by: formatAuthor(caller) });
   const responses: LineResponse[] = [];
-  await eachLimited([...lines.entries()], IN_FLIGHT, async ([at, { line, request, isKeyed }]) => {
-    const { taskId, joined } = handles[at] as TaskHandle;
+  await eachLimited([...lines.entries()], IN_FLIGHT, async ([at, { line, request, given }]) => {
+    const task = handles[at] as TaskHandle;
     try {
-      if (joined && isKeyed) await checkDuplicate(request, taskId);
-      responses.push({ line, taskId, ...(joined && { joined }) });
+      if (task.joined && request.unique !== given.unique) await checkDuplicate(request, task.taskId);
+      // The first try of this request may have created a task that is now found by its id.
+      if (isReplay(given, task) && (task.joined || !isSecondTry)) audit.onReplay(line);
+      responses.push({ line, ...toSubmitResponse(task) });
     } catch (error) {
       if (!CONFLICT_CODES.has(codeOf(error))) throw error;
       responses.push({ line, problem: toProblemDetails(error) });
@@ -119,7 +131,7 @@ async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]):
   const responses: LineResponse[] = [];
   await eachLimited(lines, IN_FLIGHT, async (one) => {
     try {
-      responses.push(...(await submitTogether(options, [one])));
+      responses.push(...(await submitTogether(options, [one], { isSecondTry: true })));
     } catch (error) {
       if (!CONFLICT_CODES.has(codeOf(error))) throw error;
       responses.push({ line: one.line, problem: toProblemDetails(error) });

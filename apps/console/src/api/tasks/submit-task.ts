@@ -3,7 +3,7 @@ import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@ree
 import { withCallerTrace, withSender } from '@reeve/sdk/following';
 import { toSignalSender } from '../../audit/audit.ts';
 import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
-import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
+import { isReplay, requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
 import { authorizeSubmit, findForeignIds } from './authorize-submit.ts';
 
@@ -44,12 +44,10 @@ async function submitWithSignal(
 /** Submits a task, at most once per `Idempotency-Key`. */
 export async function submitByKey(context: RequestContext<unknown, unknown>, given: TaskRequest) {
   const request = withKey(context, given);
-  const response = toSubmitResponse(await submit(context, request));
-  if (response.joined === true && given.unique === undefined) {
-    await requireSame(context, request, response.taskId);
-    if (context.idempotencyKey !== undefined && given.debounce === undefined) context.onReplay?.();
-  }
-  return response;
+  const task = await submit(context, request);
+  if (task.joined && given.unique === undefined) await requireSame(context, request, task.taskId);
+  if (isReplay(given, task)) context.onReplay?.();
+  return toSubmitResponse(task);
 }
 
 export function toSubmitResponse({ taskId, joined }: TaskHandle) {

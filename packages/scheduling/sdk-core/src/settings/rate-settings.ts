@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import type { JsonValue } from '@reeve/configuration';
 import {
   configPath,
   formatRate,
@@ -21,6 +22,9 @@ import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { requireIntendedTarget } from '../submit/request-names.ts';
 import { createPublisher } from './queue-changes.ts';
 
+/** How often a checked change is tried while others change the same limit. */
+const TRIES_MAX = 5;
+
 /** A configured rate limit. */
 export interface RateLimit {
   readonly kind: 'queue' | 'handler' | 'key';
@@ -39,6 +43,8 @@ export interface RateLimit {
 export interface RateChange extends RequestOptions {
   readonly target: RateTarget;
   readonly by: string;
+  /** Throws to refuse the change. It sees the limits that the change replaces. */
+  readonly check?: (current: RateLimits) => void;
 }
 
 /** Validates a rate and a burst. @throws ReeveError `invalid_argument` */
@@ -77,7 +83,11 @@ export async function readRateLimits(
 /** Reads a subtree of the configuration as one document. */
 export async function readTree(client: Coordination, layout: Layout, query: TreeQuery): Promise<unknown> {
   const { documentAt } = await import('@reeve/configuration');
-  return documentAt(await readSettings(client, layout, query), query.tree);
+  const found = await readSettings(client, layout, query);
+  return documentAt(
+    found.map(({ key, value }) => [key, value] as const),
+    query.tree,
+  );
 }
 
 /** Lists rate limits: those of queues, of handlers and of keys, each sorted by name. */
@@ -101,18 +111,16 @@ export async function setRateLimit(
 export async function setTargetFields(
   client: Coordination,
   layout: Layout,
-  { target, fields, tree, by, ...request }: RateChange & TreeQuery & { readonly fields: object },
+  { fields, ...change }: RateChange & TreeQuery & { readonly fields: object },
 ): Promise<void> {
+  const { target, tree } = change;
   const setting = toRateSetting(checkRateTarget(target), tree);
   requireIntendedTarget(target);
   // A config key cannot be the prefix of another, and a family has the overrides of its keys below it.
   const isFamily = target.kind === 'key' && !target.name.includes(':');
   const entries = Object.entries(fields).map(([field, value]) => [`${setting}/${field}`, value] as const);
   const set = isFamily ? Object.fromEntries(entries) : { [setting]: { ...fields } };
-  const stored = await readOwnSettings(client, layout, { tree: setting, ...request });
-  const remove = Object.keys(stored).filter((key) => !(key in set));
-  // Applications set their limits on every start, which must not fill the history.
-  if (!isDeepStrictEqual(stored, set)) await (await createPublisher(client, layout, by))({ set, remove }, request);
+  await replaceOwnSettings(client, layout, { ...change, set });
 }
 
 /** Removes a rate limit, and reports whether it existed. Removing that of a family keeps the overrides of its keys. */
@@ -123,18 +131,47 @@ export function removeRateLimit(client: Coordination, layout: Layout, change: Ra
 export async function removeTargetFields(
   client: Coordination,
   layout: Layout,
-  { target, tree, by, ...request }: RateChange & TreeQuery,
+  change: RateChange & TreeQuery,
 ): Promise<boolean> {
-  const remove = Object.keys(
-    await readOwnSettings(client, layout, { tree: toRateSetting(checkRateTarget(target), tree), ...request }),
-  );
-  if (remove.length === 0) return false;
   try {
-    await (await createPublisher(client, layout, by))({ remove }, request);
-    return true;
+    return await replaceOwnSettings(client, layout, { ...change, set: {} });
   } catch (error) {
     if (codeOf(error) === 'key_unknown') return false;
     throw error;
+  }
+}
+
+/** Makes `set` the only settings of a target. Returns whether that changed anything. */
+async function replaceOwnSettings(
+  client: Coordination,
+  layout: Layout,
+  {
+    target,
+    tree,
+    by,
+    set,
+    check,
+    ...request
+  }: RateChange & TreeQuery & { readonly set: Readonly<Record<string, JsonValue>> },
+): Promise<boolean> {
+  const setting = toRateSetting(checkRateTarget(target), tree);
+  for (let tries = 1; ; tries += 1) {
+    // A lagging server may not show the latest change, and this call would then skip its write.
+    await client.sync(layout.root, request);
+    const found = await readSettings(client, layout, { tree: setting, ...request });
+    const own = found.filter(({ key }) => !key.startsWith(`${setting}/of/`));
+    // Applications set their limits on every start, which must not fill the history.
+    if (isDeepStrictEqual(Object.fromEntries(own.map(({ key, value }) => [key, value])), set)) return false;
+    check?.(await readRateLimits(client, layout, request));
+    const versions = [...Object.keys(set).map((key) => [key, 0]), ...own.map(({ key, version }) => [key, version])];
+    const remove = own.map(({ key }) => key).filter((key) => !(key in set));
+    const publish = await createPublisher(client, layout, by);
+    try {
+      await publish({ set, remove }, { ...request, expected: check && Object.fromEntries(versions) });
+      return true;
+    } catch (error) {
+      if (codeOf(error) !== 'version_conflict' || tries === TRIES_MAX) throw error;
+    }
   }
 }
 
@@ -144,19 +181,11 @@ function toRateLimit({ kind, name }: RateTarget, rate: Rate): RateLimit {
 
 type TreeQuery = RequestOptions & { readonly tree: string };
 
-async function readOwnSettings(client: Coordination, layout: Layout, query: TreeQuery): Promise<object> {
-  // A lagging server may not show the latest change, and this call would then skip its write.
-  await client.sync(layout.root, query);
-  const found = await readSettings(client, layout, query);
-  return Object.fromEntries(found.filter(([key]) => !key.startsWith(`${query.tree}/of/`)));
-}
-
 async function readSettings(client: Coordination, layout: Layout, { tree, ...request }: TreeQuery) {
   // Loaded lazily, because most applications only submit tasks.
   const { ConfigReader } = await import('@reeve/configuration');
   try {
-    const found = await new ConfigReader(client, { path: configPath(layout.root) }).read(tree, request);
-    return found.map(({ key, value }) => [key, value] as const);
+    return await new ConfigReader(client, { path: configPath(layout.root) }).read(tree, request);
   } catch (error) {
     if (codeOf(error) === 'key_unknown') return [];
     if (codeOf(error) === 'key_invalid')

@@ -4,7 +4,7 @@ import { checkStoredTask } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { foreignTaskError, formatAuthor } from '../../../auth/caller.ts';
 import { ApiError } from '../../api-error.ts';
-import { KEY_HEADER, withDerivedIds } from '../../idempotency/idempotency-key.ts';
+import { isReplay, KEY_HEADER, withDerivedIds } from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../../route.ts';
 import { authorField } from '../../schemas/author-field.ts';
 import { submitted } from '../../schemas/responses.ts';
@@ -43,6 +43,8 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
       signal,
       by: formatAuthor(caller, body.by),
     });
+    for (const [index, task] of tasks.entries())
+      if (isReplay(requests[index] as TaskRequest, task)) context.onReplay?.(index);
     return { tasks: tasks.map(toSubmitResponse) };
   },
 });

@@ -4,13 +4,20 @@ import { getSession, SubmittedTask, withCallerTrace } from '@reeve/sdk/following
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
-import { auditSubmits } from '../../../audit/audit-request.ts';
+import { LineAudit } from '../../../audit/audit-request.ts';
 import { formatAuthor, hasRight } from '../../../auth/caller.ts';
 import { hideForeignErrors } from '../../../auth/foreign-errors.ts';
 import { describeLoading, describeSearchRange } from '../../../console-state.ts';
 import { maskedField, showTask } from '../../../sensitive/reveal.ts';
 import { SHARED_HEADER } from '../../freshness.ts';
-import { KEY_HEADER, keyLines, requireSame, runOnce, SUBMIT_KEY_HEADER } from '../../idempotency/idempotency-key.ts';
+import {
+  isReplay,
+  KEY_HEADER,
+  keyLines,
+  requireSame,
+  runOnce,
+  SUBMIT_KEY_HEADER,
+} from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../../route.ts';
 import { authorField } from '../../schemas/author-field.ts';
 import { cancelFields, dryRetryField, listRetryFlags, retryFields } from '../../schemas/change-fields.ts';
@@ -203,14 +210,14 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     lines: (input, context) => {
       const { state, caller, signal } = context;
       const withKey = keyLines(context);
+      const audit = new LineAudit(context);
       const prepare = async (request: TaskRequest, line: number) => {
-        const submits = { context, call: 'POST /tasks', about: {}, isStream: true };
-        await auditSubmits(submits, (audited) => authorizeSubmit(audited, request));
+        await authorizeSubmit(audit.watch(line), request);
         return withKey(withCallerTrace(request, context.headers), line);
       };
       const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(context, request, taskId);
       const checks = { prepare, checkDuplicate, findForeignIds: findForeignIds.bind(undefined, context) };
-      return submitLines({ reeve: state.reeve, signal, caller, ...checks }, input);
+      return submitLines({ reeve: state.reeve, signal, caller, audit, ...checks }, input);
     },
   }),
   route({
@@ -230,6 +237,7 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     about: ({ body }) => summarizeSubmission(body as TaskRequest),
     run: async (context) => {
       const task = await submit(context, { ...(context.body as TaskRequest), id: parseTaskId(context.params.id) });
+      if (isReplay(context.body as TaskRequest, task)) context.onReplay?.();
       return SubmittedTask.hasMade(task) ? toSubmitResponse(task) : new ExistingResponse(toSubmitResponse(task));
     },
   }),

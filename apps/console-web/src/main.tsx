@@ -1,11 +1,11 @@
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { ChangeNotice } from './components/actions/change-notice.tsx';
+import { ChangeNotice } from './components/actions/action-button.tsx';
 import { ignoreRepeatedPresses } from './components/actions/single-press.ts';
-import { QueueDialog } from './components/buttons/queue-buttons.tsx';
-import { ChangeDialog } from './components/dialogs/change-dialog.tsx';
+import { Button } from './components/controls.tsx';
+import { OpenDialog } from './components/dialogs/dialog.tsx';
 import { Account } from './components/layout/account.tsx';
-import { listenToKeys, openHelp, ShortcutHelp } from './components/layout/keyboard.tsx';
+import { listenToKeys, openHelp } from './components/layout/keyboard.tsx';
 import { ReadErrors } from './components/layout/pending.tsx';
 import { Search } from './components/layout/search.tsx';
 import { NoAccess, SignIn } from './components/layout/sign-in.tsx';
@@ -67,15 +67,13 @@ function App() {
         <Page key={JSON.stringify(session.rights)} path={path} />
       </main>
       <footer>
-        <button type="button" class="quiet" onClick={openHelp}>
+        <Button class="quiet" onClick={openHelp}>
           Keyboard shortcuts <kbd>?</kbd>
-        </button>
+        </Button>
         <Theme />
       </footer>
       <ChangeNotice />
-      <ChangeDialog />
-      <QueueDialog />
-      <ShortcutHelp />
+      <OpenDialog key={JSON.stringify(session.rights)} />
     </>
   );
 }

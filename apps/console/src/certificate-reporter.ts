@@ -5,7 +5,8 @@ import { type CertificateExpiry, isExpiring, toExpirySample } from '@reeve/base/
 import { setInterval } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { encodeCertificates, toCertificatesFolder } from './ensemble/console-certificates.ts';
+import { toCertificatesFolder } from './ensemble/console-certificates.ts';
+import { encodeRecord } from './records.ts';
 
 const INTERVAL_MS = 5_000;
 const WRITE_MS_MAX = 3_000;
@@ -18,12 +19,8 @@ export interface CertificateReporterOptions {
 }
 
 /** Reports the certificates in front of this console as a metric, and the expiring ones to the cluster. Returns a function that stops it. */
-export function reportCertificates({
-  reeve,
-  readCertificates,
-  registry,
-  logger,
-}: CertificateReporterOptions): () => void {
+export function reportCertificates(options: CertificateReporterOptions): () => void {
+  const { reeve, readCertificates, registry, logger } = options;
   new Gauge({
     name: 'reeve_console_certificate_expiry_seconds',
     help: 'Seconds until a file of --watch-certificate expires. `state` is valid or expiring',
@@ -40,7 +37,9 @@ export function reportCertificates({
     const expiring = readCertificates().filter((expiry) => isExpiring(expiry, Date.now()));
     if (expiring.length === 0 && !isPublished) return;
     isPublished = true;
-    const data = encodeCertificates(expiring.map((expiry) => ({ ...expiry, holder: `console on ${hostname()}` })));
+    const data = encodeRecord({
+      certificates: expiring.map((expiry) => ({ ...expiry, holder: `console on ${hostname()}` })),
+    });
     await writeOwnRecord(reeve, data);
     isPublished = expiring.length > 0;
   };

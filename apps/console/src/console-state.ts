@@ -1,6 +1,6 @@
 import type { Reeve } from '@reeve/sdk';
 import { type IndexFilter, searchedSince, type TaskIndex } from '@reeve/task-index';
-import { DetachedChanges } from './api/detached-changes.ts';
+import type { DetachedChanges } from './api/detached-changes.ts';
 import type { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import type { ReplayCache } from './api/idempotency/replay-cache.ts';
 import type { Overview } from './api/schemas/responses.ts';

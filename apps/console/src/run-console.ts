@@ -1,4 +1,5 @@
 import type { Registry } from '@prometheus-io/client';
+import { bracketIpv6 } from '@reeve/base';
 import type { CertificateExpiry } from '@reeve/base/certificates';
 import { setInterval } from '@reeve/base/timers';
 import type { Coordination, RequestOptions } from '@reeve/client';
@@ -205,7 +206,8 @@ async function announce(
 /** The URL under which a browser reaches the console. */
 function findUrl({ publicUrl, gateway, ...own }: ConsoleOptions): URL {
   const { host, port } = gateway ?? own;
-  return publicUrl ?? new URL(`${gateway?.protocol ?? 'http:'}//${browserHost(host)}:${port}`);
+  const name = WILDCARD_HOSTS.has(host) ? '127.0.0.1' : bracketIpv6(host);
+  return publicUrl ?? new URL(`${gateway?.protocol ?? 'http:'}//${name}:${port}`);
 }
 
 function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleOptions): TurnWorkers {
@@ -221,27 +223,23 @@ function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleO
 }
 
 function startPolls({ caches, tokens, taskTokens, sensitive }: ConsoleState): NodeJS.Timeout {
-  tokens.refresh();
-  sensitive.refresh();
-  taskTokens.ensureKey();
-  return setInterval(() => {
-    caches.membership.latest();
+  const refresh = () => {
     tokens.refresh();
     sensitive.refresh();
     taskTokens.ensureKey();
+  };
+  refresh();
+  return setInterval(() => {
+    caches.membership.latest();
+    refresh();
   }, WORKER_POLL_MS);
 }
 
 function createOverviewCache(
-  {
-    reeve,
-    index,
-    caches,
-    watcher,
-    sensitive,
-  }: Pick<ConsoleState, 'reeve' | 'index' | 'caches' | 'watcher' | 'sensitive'>,
+  state: Pick<ConsoleState, 'reeve' | 'index' | 'caches' | 'watcher' | 'sensitive'>,
   namespace: string,
 ) {
+  const { reeve, index, caches } = state;
   const namespaceField = namespace === 'default' ? {} : { namespace };
   /** The unfinished tasks found by the latest overview. */
   let open: readonly OpenTasks[] = [];
@@ -257,7 +255,7 @@ function createOverviewCache(
       // The overview is still useful when the schedules cannot be read.
       const schedules = await caches.schedules
         .get()
-        .then(({ value }) => maskSchedules({ state: { sensitive } }, value))
+        .then(({ value }) => maskSchedules({ state }, value))
         .catch(() => []);
       const [ensemble, zooKeeper = []] = [caches.coordinators.latest(), caches.zooKeeper.latest()];
       const now = Date.now();
@@ -267,15 +265,9 @@ function createOverviewCache(
       return {
         ...surveyIndex({ index, survey, cluster, ensemble, zooKeeper, schedules, detailed, now }),
         ...namespaceField,
-        ...describeLoading({ index, watcher }),
+        ...describeLoading(state),
         ...describeSearchRange({ index }, {}),
       };
     },
   });
-}
-
-/** Converts a listen address to a host that a browser can open. */
-function browserHost(host: string): string {
-  if (WILDCARD_HOSTS.has(host)) return '127.0.0.1';
-  return host.includes(':') ? `[${host}]` : host;
 }

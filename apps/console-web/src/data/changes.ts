@@ -1,3 +1,4 @@
+import { formatExactDuration } from '@reeve/base/units';
 import type {
   Backfill,
   ChangeProgress,
@@ -10,7 +11,6 @@ import type {
   Removal,
 } from '@reeve/console/answers';
 import type { FleetReport } from '@reeve/console/fleet-answers';
-import { formatDuration } from '@reeve/console/moment';
 import type { RetryFlags, ScheduleReport } from '@reeve/sdk';
 import { countText } from '../components/text/format.ts';
 import type { Filter } from './address.ts';
@@ -40,7 +40,7 @@ export interface Submitted {
 }
 
 /** `false` resumes. */
-type Hold = false | { readonly reason?: string | undefined };
+export type Hold = false | { readonly reason?: string | undefined };
 
 /** `false` removes it. */
 export type Setting = number | false;
@@ -208,9 +208,9 @@ export function setLatencyThreshold(
 ): Change {
   return define({
     request: write('PATCH', ['queues', queue], { lateMs }),
-    command: toCommand(['queues set', queue], { late: lateMs === false ? 'none' : formatDuration(lateMs) }),
+    command: toCommand(['queues set', queue], { late: lateMs === false ? 'none' : formatExactDuration(lateMs) }),
     done: () =>
-      `Latency threshold for queue ${queue} set to ${lateMs === false ? 'the default' : formatDuration(lateMs)}.`,
+      `Latency threshold for queue ${queue} set to ${lateMs === false ? 'the default' : formatExactDuration(lateMs)}.`,
     undo: () => setLatencyThreshold({ queue }, before ?? false),
   });
 }
@@ -400,7 +400,7 @@ interface TokenRequest {
 
 export function createToken(body: TokenRequest): Change<CreatedToken> {
   const { name, may, queues, expiresInMs } = body;
-  const flags = { may: may.join(), queue: queues?.join(), expires: expiresInMs && formatDuration(expiresInMs) };
+  const flags = { may: may.join(), queue: queues?.join(), expires: expiresInMs && formatExactDuration(expiresInMs) };
   return define({
     request: write('POST', ['tokens'], body),
     addsWork: true,

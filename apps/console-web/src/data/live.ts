@@ -67,13 +67,8 @@ function followVisibility(): void {
 
 /** Pauses or resumes live updates. */
 export function togglePause(): void {
-  if (liveState.value.is === 'held') {
-    liveState.set({ is: 'connecting' });
-    open();
-  } else {
-    liveState.set({ is: 'held' });
-    open();
-  }
+  liveState.set({ is: liveState.value.is === 'held' ? 'connecting' : 'held' });
+  open();
 }
 
 function open(): void {

@@ -80,7 +80,7 @@ function toScalar(schema: FieldSchema, text: string): string | number {
   return (types.includes('number') || types.includes('integer')) && /^\d+(\.\d+)?$/.test(text) ? Number(text) : text;
 }
 
-function splitList(text: string): readonly string[] {
+export function splitList(text: string): readonly string[] {
   return text.split(',').flatMap((item) => item.trim() || []);
 }
 

@@ -37,8 +37,8 @@ export function useQuery<T>(path: string | undefined, follow: Follow = 'news'): 
     if (path === undefined) return;
     let hasData = read.is === 'ready';
     return poll(path, follow, (next) => {
-      // The offline banner dates the data, and replacing the page would discard the input of an open dialog.
-      if (hasData && isTransient(next) && (findOutage() || document.querySelector('dialog[open]'))) return;
+      // The offline banner dates the data.
+      if (hasData && isTransient(next) && findOutage()) return;
       hasData = next.is === 'ready';
       remember(path, next);
       setLatest({ path, read: next });

@@ -1,6 +1,6 @@
 import type { PersonSummary, TokenSummary } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
+import { toSubmitHandler } from '../components/controls.tsx';
 import { NewToken } from '../components/dialogs/new-token.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
@@ -24,24 +24,19 @@ export function AccessPage() {
 
 function Tokens() {
   const read = useQuery<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
-  const [isCreating, setCreating] = useState(false);
   if (read.is !== 'ready') return <Pending of={read} />;
-  const { data } = read;
   const create = (
-    <GuardedButton needs="admin" look="primary" onClick={() => setCreating(true)}>
+    <DialogButton needs="admin" look="primary" dialog={<NewToken />}>
       Create API key…
-    </GuardedButton>
+    </DialogButton>
   );
   return (
     <Section title="API keys" actions={create}>
-      {data.tokens.length === 0 ? (
+      <KeyTable keys={read.data.tokens}>
         <Empty title="No API keys yet">
           <Copyable text="reeve token create ci --may read,submit" />
         </Empty>
-      ) : (
-        <KeyTable keys={data.tokens} />
-      )}
-      {isCreating && <NewToken onClose={() => setCreating(false)} />}
+      </KeyTable>
     </Section>
   );
 }
@@ -55,11 +50,9 @@ const PEOPLE_COLUMNS: readonly Column<PersonSummary>[] = [
 
 function People() {
   const read = useQuery<{ readonly people: readonly PersonSummary[] }>('/people', 'once');
-  const find = (event: SubmitEvent) => {
-    event.preventDefault();
-    const name = String(new FormData(event.currentTarget as HTMLFormElement).get('name')).trim();
-    if (name !== '') navigate(`/access/${encodeURIComponent(name)}`);
-  };
+  const find = toSubmitHandler(
+    ({ text }) => text('name') !== '' && navigate(`/access/${encodeURIComponent(text('name'))}`),
+  );
   const form = (
     <form class="row-actions" onSubmit={find}>
       <input name="name" required aria-label="Address or user name" placeholder="Address or user name" />
@@ -72,10 +65,10 @@ function People() {
     <Section title="People" actions={form}>
       {read.is !== 'ready' ? (
         <Pending of={read} />
-      ) : read.data.people.length === 0 ? (
-        <Empty title="No recent users, and no owners of API keys" />
       ) : (
-        <LongRows columns={PEOPLE_COLUMNS} rows={read.data.people} keyOf={({ name }) => name} />
+        <LongRows columns={PEOPLE_COLUMNS} rows={read.data.people} keyOf={({ name }) => name}>
+          <Empty title="No recent users, and no owners of API keys" />
+        </LongRows>
       )}
     </Section>
   );

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { SearchField } from '../components/controls.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { CopyButton, Empty } from '../components/text/text.tsx';
 import { buildExample, EXAMPLE_NAME } from '../data/curl-examples.ts';
@@ -42,13 +43,7 @@ export function ApiPage() {
         </a>
         .
       </p>
-      <input
-        type="search"
-        aria-label="Search the API"
-        placeholder="Search: retry, PUT"
-        value={search}
-        onInput={({ currentTarget }) => setSearch(currentTarget.value)}
-      />
+      <SearchField label="Search the API" placeholder="Search: retry, PUT" value={search} onText={setSearch} />
       {groups.length === 0 && <Empty title="No operation matches this search" />}
       {groups.map(([name, calls]) => (
         <details key={name} class="calls" open={search.trim() !== ''}>

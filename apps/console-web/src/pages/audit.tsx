@@ -1,6 +1,7 @@
 import type { AuditLog } from '@reeve/console/answers';
 import { isRelativeTime, parseTime, type TimeZoneChoice } from '@reeve/console/moment';
 import { AUDIT_ACTIONS, AUDIT_CATEGORIES, AUDIT_OUTCOMES, describeGap } from '@reeve/tasks/audit-actions';
+import { Select, toSubmitHandler } from '../components/controls.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText, zone } from '../components/text/format.ts';
@@ -33,7 +34,7 @@ export function AuditPage() {
   return (
     <>
       <h1>Audit log</h1>
-      <Filters key={search} query={query} onUnchanged={reloadReads} />
+      <Filters key={search} query={query} />
       {read.is === 'ready' ? <Listing log={read.data} query={query} /> : <Pending of={read} />}
     </>
   );
@@ -53,15 +54,13 @@ function toApiQuery(query: URLSearchParams, clocks: TimeZoneChoice): string {
   return converted.toString();
 }
 
-function Filters({ query, onUnchanged }: { readonly query: URLSearchParams; readonly onUnchanged: () => void }) {
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
-    const given = FIELDS.map(({ name }) => [name, String(form.get(name)).trim()]).filter(([, value]) => value !== '');
+function Filters({ query }: { readonly query: URLSearchParams }) {
+  const submit = toSubmitHandler(({ text }) => {
+    const given = FIELDS.map(({ name }) => [name, text(name)]).filter(([, value]) => value !== '');
     const search = new URLSearchParams(given).toString();
-    if (search === query.toString()) onUnchanged();
+    if (search === query.toString()) reloadReads();
     else navigate(`/audit?${search}`);
-  };
+  });
   return (
     <form class="audit-filters" aria-label="Filters" onSubmit={submit}>
       {FIELDS.map((field) => {
@@ -71,13 +70,12 @@ function Filters({ query, onUnchanged }: { readonly query: URLSearchParams; read
           <div key={field.name}>
             <label for={id}>{field.label}</label>
             {'values' in field ? (
-              <select id={id} name={field.name}>
-                {[...new Set(['', ...field.values, value])].map((one) => (
-                  <option key={one} value={one} selected={one === value}>
-                    {one || 'Any'}
-                  </option>
-                ))}
-              </select>
+              <Select
+                id={id}
+                name={field.name}
+                options={[...new Set(['', ...field.values, value])].map((one) => [one, one || 'Any'] as const)}
+                initial={value}
+              />
             ) : (
               <input
                 id={id}
@@ -103,11 +101,9 @@ function Listing({ log, query }: { readonly log: AuditLog; readonly query: URLSe
   return (
     <>
       <Notices log={log} />
-      {entries.length === 0 ? (
+      <Rows columns={COLUMNS} rows={entries} keyOf={({ id }) => id}>
         <Empty title={next === undefined ? 'No entries found' : 'No matches among the entries searched so far'} />
-      ) : (
-        <Rows columns={COLUMNS} rows={entries} keyOf={({ id }) => id} />
-      )}
+      </Rows>
       {next !== undefined && (
         <p>
           <a href={`/audit?${older}`}>Older entries</a>
@@ -117,11 +113,8 @@ function Listing({ log, query }: { readonly log: AuditLog; readonly query: URLSe
   );
 }
 
-function Notices({
-  log: { gaps, endsAt, archived, incomplete, shortened, absentConsoles },
-}: {
-  readonly log: AuditLog;
-}) {
+function Notices({ log }: { readonly log: AuditLog }) {
+  const { gaps, endsAt, archived, incomplete, shortened, absentConsoles } = log;
   return (
     <>
       {incomplete && <p class="notice danger">{incomplete.message}</p>}

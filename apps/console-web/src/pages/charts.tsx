@@ -1,6 +1,7 @@
 import type { HandlerSummary } from '@reeve/console/answers';
 import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
 import { StatisticsTable } from '../components/charts/statistics-table.tsx';
+import { Select } from '../components/controls.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { address, setQueryParameter } from '../data/address.ts';
 import { queueSummaries } from '../data/live.ts';
@@ -39,18 +40,14 @@ interface FilterProps {
 }
 
 function NameFilter({ name, value, names }: FilterProps) {
+  const options = [...new Set(['', value, ...names])].sort().map((one) => [one, one || `All ${name}s`] as const);
   return (
-    <select
+    <Select
       class="name-filter"
       aria-label={`Filter by ${name}`}
+      options={options}
       value={value}
-      onChange={({ currentTarget }) => setQueryParameter(name, currentTarget.value)}
-    >
-      {[...new Set(['', value, ...names])].sort().map((one) => (
-        <option key={one} value={one}>
-          {one || `All ${name}s`}
-        </option>
-      ))}
-    </select>
+      onChoose={(one) => setQueryParameter(name, one)}
+    />
   );
 }

@@ -1,11 +1,11 @@
 import type { Failures, HandlerSummary } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
 import { Chart } from '../components/charts/chart.tsx';
-import { pendingChange } from '../components/dialogs/change-dialog.tsx';
+import { Checkbox } from '../components/controls.tsx';
+import { ChangeDialog } from '../components/dialogs/change-dialog.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
-import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../components/panels/paused-handlers.tsx';
+import { PausedHandlers, PauseHandlerButton } from '../components/panels/paused-handlers.tsx';
 import { countText, durationText, holdText, numberText } from '../components/text/format.ts';
 import { Count, Empty, Span, TerminalText } from '../components/text/text.tsx';
 import { address, type Filter, navigate, tasksHref, toQuery } from '../data/address.ts';
@@ -36,7 +36,6 @@ export function FailuresPage() {
   const data = read.is === 'ready' ? read.data : undefined;
   const countRetryable = useRetryable(path, data);
   const known = useClusterQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
-  const [pausing, setPausing] = useState<string>();
   const handlers = known.is === 'ready' ? known.data.handlers : [];
   const shown = new Set(data?.causes.map(({ handler }) => handler));
   const tasks = data?.causes.reduce((sum, cause) => sum + cause.tasks + cause.again, 0) ?? 0;
@@ -55,14 +54,12 @@ export function FailuresPage() {
             </a>
           ))}
         </nav>
-        <label class="choice">
-          <input
-            type="checkbox"
-            checked={includeRetrying}
-            onChange={() => navigate(failuresHref(since, { includeRetrying: !includeRetrying }), 'replace')}
-          />
+        <Checkbox
+          checked={includeRetrying}
+          onToggle={(isOn) => navigate(failuresHref(since, { includeRetrying: isOn }), 'replace')}
+        >
           Include tasks that are being retried
-        </label>
+        </Checkbox>
       </div>
       {read.is === 'ready' ? <Completeness of={read.data} /> : <Pending of={read} />}
       {data?.archived?.complete === false && !data.incomplete && (
@@ -84,12 +81,10 @@ export function FailuresPage() {
             since={data.since}
             until={data.at}
             paused={handlers.find(({ handler }) => handler === cause.handler)?.paused}
-            onPause={setPausing}
           />
         ))}
       </ul>
       <PausedHandlers handlers={handlers.filter(({ handler }) => !shown.has(handler))} />
-      {pausing !== undefined && <PauseHandlerDialog handler={pausing} onClose={() => setPausing(undefined)} />}
     </>
   );
 }
@@ -128,10 +123,9 @@ interface CauseProps {
   readonly until: number;
   /** Set while the handler is paused. */
   readonly paused: HandlerSummary['paused'];
-  readonly onPause: (handler: string) => void;
 }
 
-function CauseLine({ cause, retryable, range, since, until, paused, onPause }: CauseProps) {
+function CauseLine({ cause, retryable, range, since, until, paused }: CauseProps) {
   const { error, handler, command, tasks, again, archived = 0, latest, timeline } = cause;
   const stepMs = (until - since) / timeline.length;
   const work = handler === undefined ? `$ ${command}` : handler;
@@ -143,7 +137,7 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
   const failed = { state: FINAL_FAILURES, ...group, finishedSince: range };
   const retrying = { state: ['waiting', 'running'], ...group };
   const { offered, replaced, skipped } = useRetryOffer(failed, retryable);
-  const openRetry = () => pendingChange.set({ do: 'retry', filter: failed });
+  const dialog = <ChangeDialog do="retry" filter={failed} />;
   return (
     <li>
       <p class="amount">
@@ -170,7 +164,6 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
       </div>
       <Chart
         values={timeline}
-        tone="bad"
         name="Failed"
         from={since}
         stepMs={stepMs}
@@ -181,24 +174,22 @@ function CauseLine({ cause, retryable, range, since, until, paused, onPause }: C
           View latest
         </a>
         {offered > 0 && (
-          <GuardedButton
+          <DialogButton
             queues="any"
             look="primary"
             data-key="r"
             label={`Retry ${numberText(offered)}: ${work}, ${error.message}`}
-            onClick={openRetry}
+            dialog={dialog}
           >
             Retry <Count of={offered} />…
-          </GuardedButton>
+          </DialogButton>
         )}
         {offered === 0 && skipped > 0 && (
-          <GuardedButton queues="any" label={`Review retry: ${work}, ${error.message}`} onClick={openRetry}>
+          <DialogButton queues="any" label={`Review retry: ${work}, ${error.message}`} dialog={dialog}>
             Review retry…
-          </GuardedButton>
+          </DialogButton>
         )}
-        {handler !== undefined && (
-          <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} onConfirm={() => onPause(handler)} />
-        )}
+        {handler !== undefined && <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} />}
       </div>
     </li>
   );

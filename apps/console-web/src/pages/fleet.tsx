@@ -1,21 +1,22 @@
 import type { FleetLog, FleetReport } from '@reeve/console/fleet-answers';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { useState } from 'preact/hooks';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
+import { Select } from '../components/controls.tsx';
 import { RollbackDialog, ScaleDialog } from '../components/dialogs/fleet-dialogs.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
-import { Facts } from '../components/panels/facts.tsx';
+import { FactCard } from '../components/panels/facts.tsx';
 import { FleetStatus, formatRelease, formatSize, RolloutProgress } from '../components/panels/fleet-status.tsx';
 import { type Column, LongRows, Rows } from '../components/tables/rows.tsx';
 import { useWorkers } from '../components/tables/worker-table.tsx';
 import { numberText } from '../components/text/format.ts';
 import { NameLinks, QueueLink, WorkerLink } from '../components/text/name-links.tsx';
 import { StatusBadge } from '../components/text/status.tsx';
-import { Empty, TerminalText, Time } from '../components/text/text.tsx';
+import { Empty, LogTail, Time } from '../components/text/text.tsx';
 import { toQuery } from '../data/address.ts';
 import { may } from '../data/session.ts';
-import { reloadReads, useQuery } from '../data/use-query.ts';
+import { useQuery } from '../data/use-query.ts';
 
 type Revision = FleetReport['revisions'][number];
 type Worker = FleetReport['workers'][number];
@@ -42,7 +43,6 @@ const KEPT_COLUMNS: readonly Column<NonNullable<FleetReport['kept']>[number]>[] 
 /** One fleet: its rollout, workers, revisions and logs. */
 export function FleetPage({ name }: { readonly name: string }) {
   const read = useQuery<FleetReport>(`/fleets/${encodeURIComponent(name)}`);
-  const [dialog, setDialog] = useState<'scale' | Revision>();
   if (read.is === 'failed' && read.error.problem.code === 'not_found') {
     return (
       <>
@@ -54,14 +54,10 @@ export function FleetPage({ name }: { readonly name: string }) {
   if (read.is !== 'ready') return <Pending of={read} />;
   const fleet = read.data;
   const { spec, revision, revisions, progress, problem, failing } = fleet;
-  const closeDialog = () => {
-    setDialog(undefined);
-    reloadReads();
-  };
   return (
     <>
       <PageHeader title={name} parents={PARENTS} status={<FleetStatus fleet={fleet} />}>
-        <GuardedButton onClick={() => setDialog('scale')}>Scale…</GuardedButton>
+        <DialogButton dialog={<ScaleDialog fleet={fleet} />}>Scale…</DialogButton>
       </PageHeader>
       {problem && <p class="error-text message">{problem.split('\n')[0]}</p>}
       {failing && (
@@ -70,18 +66,16 @@ export function FleetPage({ name }: { readonly name: string }) {
           release. <a href="/failures?since=1h">View failures</a>
         </p>
       )}
-      <div class="card">
-        <Facts
-          of={[
-            ['Rollout', <RolloutProgress key="" of={progress} />, 'wide'],
-            ['Revision', revision],
-            ['Release', formatRelease(spec)],
-            ['Workers', formatSize(spec)],
-            ['Slots per worker', spec.slots],
-            ['Queues', <NameLinks key="" names={spec.queues} link={QueueLink} />],
-          ]}
-        />
-      </div>
+      <FactCard
+        of={[
+          ['Rollout', <RolloutProgress key="" of={progress} />, 'wide'],
+          ['Revision', revision],
+          ['Release', formatRelease(spec)],
+          ['Workers', formatSize(spec)],
+          ['Slots per worker', spec.slots],
+          ['Queues', <NameLinks key="" names={spec.queues} link={QueueLink} />],
+        ]}
+      />
       <Workers fleet={fleet} />
       {fleet.kept && (
         <Section title="Releases kept for pinned tasks">
@@ -90,15 +84,13 @@ export function FleetPage({ name }: { readonly name: string }) {
       )}
       <Section title="Revisions">
         <Rows
-          columns={buildRevisionColumns(fleet, setDialog)}
+          columns={buildRevisionColumns(fleet)}
           rows={revisions.toReversed()}
           keyOf={(one) => String(one.revision)}
         />
       </Section>
       <FailureLogs fleet={fleet} />
       {fleet.workers.length > 0 && <Logs fleet={fleet} />}
-      {dialog === 'scale' && <ScaleDialog fleet={fleet} onClose={closeDialog} />}
-      {typeof dialog === 'object' && <RollbackDialog fleet={fleet} to={dialog} onClose={closeDialog} />}
     </>
   );
 }
@@ -130,11 +122,9 @@ function Workers({ fleet }: { readonly fleet: FleetReport }) {
   ];
   return (
     <Section title="Workers">
-      {fleet.workers.length === 0 ? (
+      <LongRows columns={columns} rows={fleet.workers} keyOf={({ name }) => name}>
         <Empty title="No workers are running" />
-      ) : (
-        <LongRows columns={columns} rows={fleet.workers} keyOf={({ name }) => name} />
-      )}
+      </LongRows>
     </Section>
   );
 }
@@ -157,7 +147,7 @@ function FailureLogs({ fleet }: { readonly fleet: FleetReport }) {
   return <>{sections}</>;
 }
 
-function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => void): readonly Column<Revision>[] {
+function buildRevisionColumns(fleet: FleetReport): readonly Column<Revision>[] {
   // Without the "payloads" right, specs that look equal may differ in their environment.
   const isCurrentSpec = (spec: Revision['spec']) =>
     !spec.omitted && JSON.stringify(spec) === JSON.stringify(fleet.spec);
@@ -197,9 +187,12 @@ function buildRevisionColumns(fleet: FleetReport, onRollBack: (to: Revision) => 
       cell: (one) =>
         one.revision !== fleet.revision &&
         !isCurrentSpec(one.spec) && (
-          <GuardedButton label={`Roll back to revision ${one.revision}`} onClick={() => onRollBack(one)}>
+          <DialogButton
+            label={`Roll back to revision ${one.revision}`}
+            dialog={<RollbackDialog fleet={fleet} to={one} />}
+          >
             Roll back…
-          </GuardedButton>
+          </DialogButton>
         ),
     },
   ];
@@ -213,41 +206,13 @@ function Logs({ fleet: { name, workers } }: { readonly fleet: FleetReport }) {
   const worker = (workers.find((one) => one.name === chosen) ?? fallback)?.name ?? '';
   const path = `/fleets/${encodeURIComponent(name)}/logs?${toQuery({ worker })}`;
   const read = useQuery<FleetLog>(disabledReason === undefined ? path : undefined);
-  const picker = (
-    <select
-      class="name-filter"
-      aria-label="Worker"
-      value={worker}
-      onChange={({ currentTarget }) => setChosen(currentTarget.value)}
-    >
-      {workers.map((one) => (
-        <option key={one.name}>{one.name}</option>
-      ))}
-    </select>
-  );
+  const names = workers.map((one) => one.name);
+  const picker = <Select class="name-filter" aria-label="Worker" options={names} value={worker} onChoose={setChosen} />;
   return (
     <Section title="Logs" note="last 200 lines" actions={disabledReason === undefined && picker}>
       {disabledReason && <Empty title={disabledReason} />}
       {!disabledReason && read.is !== 'ready' && <Pending of={read} />}
       {read.is === 'ready' && <LogTail key={worker} text={read.data.text || 'No output yet.'} />}
     </Section>
-  );
-}
-
-/** Stays scrolled to the end unless the user has scrolled up. */
-function LogTail({ text }: { readonly text: string }) {
-  const block = useRef<HTMLPreElement>(null);
-  const isAtEnd = useRef(true);
-  useLayoutEffect(() => {
-    if (isAtEnd.current) block.current?.scrollTo(0, block.current.scrollHeight);
-  }, [text]);
-  const onScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }) => {
-    isAtEnd.current = currentTarget.scrollHeight - currentTarget.scrollTop - currentTarget.clientHeight < 8;
-  };
-  return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
-    <pre ref={block} tabIndex={0} onScroll={onScroll}>
-      <TerminalText text={text} />
-    </pre>
   );
 }

@@ -56,14 +56,12 @@ export function FleetsPage() {
   return (
     <>
       <h1>{fleets.length === 0 ? 'Fleets' : countText(fleets.length, 'fleet')}</h1>
-      {fleets.length === 0 ? (
+      <LongRows columns={FLEET_COLUMNS} rows={fleets} keyOf={({ name }) => name}>
         <Empty title="No fleets">
           <p>A fleet runs workers on many hosts and updates them with rolling deployments.</p>
           <Copyable text="reeve fleet apply fleet.yaml" />
         </Empty>
-      ) : (
-        <LongRows columns={FLEET_COLUMNS} rows={fleets} keyOf={({ name }) => name} />
-      )}
+      </LongRows>
       {hosts.length > 0 && (
         <Section title="Hosts">
           <LongRows columns={HOST_COLUMNS} rows={hosts} keyOf={({ host }) => host} />

@@ -1,5 +1,4 @@
 import type { HandlerSummary } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
 import { StatisticsTable } from '../components/charts/statistics-table.tsx';
@@ -7,8 +6,8 @@ import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Limits } from '../components/layout/settings.tsx';
 import { useUnfinishedFacts } from '../components/panels/count-facts.tsx';
-import { Facts } from '../components/panels/facts.tsx';
-import { HandlerStatus, PauseHandlerButton, PauseHandlerDialog } from '../components/panels/paused-handlers.tsx';
+import { FactCard } from '../components/panels/facts.tsx';
+import { HandlerStatus, PauseHandlerButton } from '../components/panels/paused-handlers.tsx';
 import { useRateSetting } from '../components/panels/rate-limits.tsx';
 import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
@@ -17,7 +16,7 @@ import { holdText, workflowName } from '../components/text/format.ts';
 import { toQuery } from '../data/address.ts';
 import { overview } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
-import { reloadReads, useQuery } from '../data/use-query.ts';
+import { useQuery } from '../data/use-query.ts';
 
 /** One handler or workflow: its unfinished tasks, charts and workers. */
 export function HandlerPage({ name }: { readonly name: string }) {
@@ -29,17 +28,12 @@ export function HandlerPage({ name }: { readonly name: string }) {
   const reasons = (useStore(overview)?.queues ?? []).flatMap(({ queue, reasons: all = [] }) =>
     all.filter((one) => one.handler === name).map(({ message, tasks }) => ({ queue, message, tasks })),
   );
-  const [isPausing, setPausing] = useState(false);
   if (read.is !== 'ready') return <Pending of={read} />;
   const handler: HandlerSummary = read.data.handlers.find((one) => one.handler === name) ?? {
     handler: name,
     workers: 0,
   };
   const workflow = workflowName(name);
-  const closeDialog = () => {
-    setPausing(false);
-    reloadReads();
-  };
   return (
     <>
       <PageHeader
@@ -50,12 +44,10 @@ export function HandlerPage({ name }: { readonly name: string }) {
         <PageButton href={`/submit?${toQuery(workflow === undefined ? filter : { workflow })}`}>
           Submit {workflow === undefined ? 'task' : 'workflow'}
         </PageButton>
-        <PauseHandlerButton handler={handler} onConfirm={() => setPausing(true)} />
+        <PauseHandlerButton handler={handler} />
       </PageHeader>
       {handler.paused && <p class="message">{holdText('Paused', handler.paused)}</p>}
-      <div class="card">
-        <Facts of={unfinished} />
-      </div>
+      <FactCard of={unfinished} />
       <WaitingReasons reasons={reasons} />
       <Limits of={[rate]} />
       <ChartsSection statistics={statistics} />
@@ -64,7 +56,6 @@ export function HandlerPage({ name }: { readonly name: string }) {
         <WorkersSection serves={({ handlers }) => handlers.includes(name)} emptyText="No worker offers this handler" />
       )}
       <RecentTasks filter={filter} />
-      {isPausing && <PauseHandlerDialog handler={name} onClose={closeDialog} />}
     </>
   );
 }

@@ -33,13 +33,11 @@ export function HandlersPage() {
       <PageHeader title={countText(rows.length, 'handler')}>
         <RangePicker />
       </PageHeader>
-      {rows.length === 0 ? (
+      <LongRows columns={columns} rows={rows} keyOf={({ handler }) => handler}>
         <Empty title="No worker offers a handler">
           <Copyable text="reeve worker --handlers handlers.ts" />
         </Empty>
-      ) : (
-        <LongRows columns={columns} rows={rows} keyOf={({ handler }) => handler} />
-      )}
+      </LongRows>
       <Subscriptions />
     </>
   );

@@ -1,9 +1,10 @@
 import type { HostSettings, TaskGroups } from '@reeve/console/answers';
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import { NOTICE_QUEUE } from '@reeve/tasks/queue-name';
-import { useState } from 'preact/hooks';
-import { DrainButton, DrainDialog, type Draining } from '../components/buttons/drain-button.tsx';
+import type { VNode } from 'preact';
+import { HoldButton } from '../components/buttons/hold-button.tsx';
 import { Pending } from '../components/layout/pending.tsx';
+import { Section } from '../components/layout/section.tsx';
 import { Coordinators } from '../components/panels/coordinators.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { useRunningTasks, useWorkers, WorkerTable } from '../components/tables/worker-table.tsx';
@@ -11,6 +12,7 @@ import { countText, holdText } from '../components/text/format.ts';
 import { StatusBadge, StatusIcon } from '../components/text/status.tsx';
 import { Copyable, Count, Empty, Time } from '../components/text/text.tsx';
 import { tasksHref } from '../data/address.ts';
+import { drainHost } from '../data/changes.ts';
 import { type Read, useQuery } from '../data/use-query.ts';
 
 interface Host extends HostSettings {
@@ -29,7 +31,6 @@ export function MachinesPage() {
   const read = useWorkers();
   const masters = useQuery<{ readonly masters: readonly MasterSummary[] }>('/masters');
   const fleets = useQuery<{ readonly hosts: readonly KnownHost[] }>('/fleets');
-  const [draining, setDraining] = useState<Draining>();
   const running = useRunningTasks();
   const failed = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
   if (read.is !== 'ready') return <Pending of={read} />;
@@ -40,8 +41,6 @@ export function MachinesPage() {
       ? fleets.data.hosts
       : data.workers.flatMap(({ record, drain }) => (record && drain ? { host: record.host, drain } : []));
   const hosts = groupByHost(data.workers, known);
-  const confirmDrain = ({ host, busy }: Host) =>
-    setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, known) });
   const slots = hosts.reduce((sum, host) => sum + host.slots, 0);
   return (
     <>
@@ -63,7 +62,7 @@ export function MachinesPage() {
           <HostCard
             key={host.host}
             host={host}
-            onDrain={() => confirmDrain(host)}
+            drainButton={<DrainButton host={host} hosts={hosts} known={known} />}
             running={running}
             failed={
               failed.is === 'ready' ? failed.data.groups.find((group) => group.host === host.host)?.tasks : undefined
@@ -73,7 +72,6 @@ export function MachinesPage() {
       </ul>
       {masters.is === 'ready' && <Masters masters={masters.data.masters} />}
       <Coordinators />
-      {draining && <DrainDialog {...draining} onClose={() => setDraining(undefined)} />}
     </>
   );
 }
@@ -118,23 +116,42 @@ function groupByHost(workers: readonly WorkerSummary[], known: readonly KnownHos
 /** Host name for workers whose records are unreadable. */
 const UNKNOWN = 'unknown';
 
-/** Describes the capacity that remains when a host is drained. */
-function describeDrainImpact(host: string, hosts: readonly Host[], known: readonly KnownHost[] = []) {
+interface DrainProps {
+  readonly host: Host;
+  readonly hosts: readonly Host[];
+  readonly known: readonly KnownHost[];
+}
+
+/** Drains or resumes a host. The confirmation describes the capacity that remains. */
+function DrainButton({ host, hosts, known }: DrainProps) {
   const takesTasks = ({ record }: WorkerSummary) => record?.phase === 'accepting';
-  const hasOtherHosts = hosts.some((other) => other.host !== host && other.workers.some(takesTasks));
-  const { agent } = known.find((one) => one.host === host) ?? {};
-  return { hasOtherHosts, hasFleetWorkers: (agent?.workers.length ?? 0) > 0 };
+  const hasOtherHosts = hosts.some((other) => other !== host && other.workers.some(takesTasks));
+  const { agent } = known.find((one) => one.host === host.host) ?? {};
+  return (
+    <HoldButton
+      verb="Drain"
+      what={`host ${host.host}`}
+      isHeld={host.drain !== undefined}
+      change={(hold) => drainHost(host, hold)}
+    >
+      <p>
+        Workers on this host receive no new tasks until you resume it.{' '}
+        {host.busy > 0 && `${countText(host.busy, 'assigned task')} will finish.`}
+      </p>
+      {(agent?.workers.length ?? 0) > 0 && <p>Fleet workers move to other hosts that have capacity.</p>}
+      {!hasOtherHosts && <p class="error-text">No other host accepts tasks, so new tasks will wait.</p>}
+    </HoldButton>
+  );
 }
 
 interface HostProps {
   readonly host: Host;
   readonly running: Read<TaskGroups>;
   readonly failed: number | undefined;
-  readonly onDrain: () => void;
+  readonly drainButton: VNode;
 }
 
-function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
-  const { host, workers, slots, busy, drain } = settings;
+function HostCard({ host: { host, workers, slots, busy, drain }, running, failed, drainButton }: HostProps) {
   return (
     <li>
       <header>
@@ -147,11 +164,7 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
             <StatusIcon is="failed" /> <Count of={failed} /> failed here in 24 hours
           </a>
         )}
-        {host !== UNKNOWN && (
-          <div class="row-actions">
-            <DrainButton host={settings} onConfirm={onDrain} />
-          </div>
-        )}
+        {host !== UNKNOWN && <div class="row-actions">{drainButton}</div>}
       </header>
       {drain && <p class="message">{holdText('Drained', drain)}</p>}
       {workers.length > 0 && <WorkerTable workers={workers} running={running} />}
@@ -173,16 +186,13 @@ const MASTER_COLUMNS: readonly Column<MasterSummary>[] = [
 
 function Masters({ masters }: { readonly masters: readonly MasterSummary[] }) {
   return (
-    <section aria-labelledby="masters">
-      <h2 id="masters">Masters</h2>
-      {masters.length === 0 ? (
+    <Section title="Masters">
+      <Rows columns={MASTER_COLUMNS} rows={masters} keyOf={({ masterId }) => masterId}>
         <Empty title="No master is running, so no task is assigned">
           <Copyable text="reeve serve" />
           <Copyable text="reeve master" />
         </Empty>
-      ) : (
-        <Rows columns={MASTER_COLUMNS} rows={masters} keyOf={({ masterId }) => masterId} />
-      )}
-    </section>
+      </Rows>
+    </Section>
   );
 }

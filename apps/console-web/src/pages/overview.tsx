@@ -1,9 +1,11 @@
 import type { Overview, Problem, QueueSummary, TaskGroups } from '@reeve/console/answers';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { PauseButton } from '../components/buttons/queue-buttons.tsx';
 import { ChartsSection, useRange, useStatistics } from '../components/charts/statistics.tsx';
-import { pendingChange } from '../components/dialogs/change-dialog.tsx';
+import { Button } from '../components/controls.tsx';
+import { ChangeDialog } from '../components/dialogs/change-dialog.tsx';
+import { Section } from '../components/layout/section.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { QUEUE_COLUMNS } from '../components/tables/queue-table.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
@@ -50,9 +52,9 @@ export function OverviewPage() {
       {now.problems.length > open.length && (
         <p class="aside">
           {countText(now.problems.length - open.length, 'problem')} dismissed.{' '}
-          <button type="button" class="quiet" onClick={() => dismissed.set('{}')}>
+          <Button class="quiet" onClick={() => dismissed.set('{}')}>
             Show
-          </button>
+          </Button>
         </p>
       )}
       {tasks === 0 ? <FirstSteps /> : <Activity />}
@@ -106,9 +108,9 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
         )}
         {retry && filter && <RetryButton filter={filter as Filter} tasks={tasks} message={message} />}
         {canDismiss(problem) && (
-          <button type="button" class="quiet" onClick={dismiss} aria-label={`Dismiss: ${message}`}>
+          <Button class="quiet" onClick={dismiss} aria-label={`Dismiss: ${message}`}>
             Dismiss
-          </button>
+          </Button>
         )}
       </div>
     </li>
@@ -130,15 +132,15 @@ function RetryButton({ filter, tasks: all, message }: RetryProps) {
   const tasks = isLimited ? groups.reduce((sum, group) => sum + group.tasks, 0) : all;
   if (isLimited && tasks === 0) return null;
   return (
-    <GuardedButton
+    <DialogButton
       look="primary"
       queues={listQueues(filter)}
       label={`Retry ${numberText(tasks)}: ${message}`}
       data-key="r"
-      onClick={() => pendingChange.set({ do: 'retry', filter })}
+      dialog={<ChangeDialog do="retry" filter={filter} />}
     >
       Retry <Count of={tasks} />…
-    </GuardedButton>
+    </DialogButton>
   );
 }
 
@@ -197,15 +199,14 @@ function Queues({ queues }: { readonly queues: readonly QueueSummary[] }) {
   const shown = queues.filter((queue) => chosen.has(queue));
   if (shown.length === 0) return null;
   return (
-    <section aria-labelledby="queues">
-      <h2 id="queues">Queues</h2>
+    <Section title="Queues">
       <Rows columns={COLUMNS} rows={shown} keyOf={({ queue }) => queue} />
       {queues.length > shown.length && (
         <p class="detail">
           <a href="/queues">{numberText(queues.length - shown.length)} more</a>
         </p>
       )}
-    </section>
+    </Section>
   );
 }
 

@@ -1,15 +1,16 @@
 import type { PersonReport, Removal } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
-import { AuditLink } from '../components/buttons/audit-link.tsx';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
+import { AuditLink } from '../components/buttons/page-button.tsx';
+import { Field } from '../components/controls.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
 import { KeyTable } from '../components/tables/key-table.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText } from '../components/text/format.ts';
-import { ScheduleLink } from '../components/text/name-links.tsx';
+import { FleetLink, ScheduleLink } from '../components/text/name-links.tsx';
 import { Empty } from '../components/text/text.tsx';
 import { changeAccess } from '../data/changes.ts';
 import { useQuery } from '../data/use-query.ts';
@@ -39,14 +40,9 @@ type Action = keyof typeof ACTIONS;
 /** What one person has created, and the end of their access. */
 export function PersonPage({ name }: { readonly name: string }) {
   const read = useQuery<PersonReport>(`/people/${encodeURIComponent(name)}`, 'once');
-  const [action, setAction] = useState<Action>();
   const [notice, setNotice] = useState('');
   if (read.is !== 'ready') return <Pending of={read} />;
   const person = read.data;
-  const finish = (text: string) => {
-    setAction(undefined);
-    setNotice(text);
-  };
   const offered: readonly Action[] = person.removed ? ['readmit'] : ['sign-out', 'remove'];
   const others = person.users.filter((user) => user !== person.name);
   return (
@@ -54,16 +50,18 @@ export function PersonPage({ name }: { readonly name: string }) {
       <PageHeader title={person.name} parents={PARENTS} status={person.removed && <span class="danger">Removed</span>}>
         <AuditLink by={person.users[0] ?? person.name} />
         {offered.map((one) => (
-          <GuardedButton key={one} needs="admin" onClick={() => setAction(one)}>
+          <DialogButton key={one} needs="admin" dialog={<Confirm person={person} action={one} onDone={setNotice} />}>
             {ACTIONS[one].verb}…
-          </GuardedButton>
+          </DialogButton>
         ))}
       </PageHeader>
       <div role="status">{notice && <p class="message notice">{notice}</p>}</div>
       {!person.known && <p class="note">Nothing belongs to this name, and no console has seen it recently.</p>}
       {others.length > 0 && <p>This name covers: {others.join(', ')}</p>}
       <Section title="API keys" note="end with this person's access">
-        {person.keys.length === 0 ? <Empty title="No API keys" /> : <KeyTable keys={person.keys} />}
+        <KeyTable keys={person.keys}>
+          <Empty title="No API keys" />
+        </KeyTable>
       </Section>
       {person.otherKeys.length > 0 && (
         <Section title="Other API keys that they created" note="keep working">
@@ -71,7 +69,6 @@ export function PersonPage({ name }: { readonly name: string }) {
         </Section>
       )}
       <Creations person={person} />
-      {action && <Confirm person={person} action={action} onDone={finish} onClose={() => setAction(undefined)} />}
     </>
   );
 }
@@ -87,7 +84,7 @@ const COLUMNS: readonly Column<Creation>[] = [
     head: 'Name',
     is: 'name',
     cell: ({ kind, name }) => {
-      if (kind === 'Fleet') return <a href={`/fleets/${encodeURIComponent(name)}`}>{name}</a>;
+      if (kind === 'Fleet') return <FleetLink name={name} />;
       return kind === 'Problem webhook' ? name : <ScheduleLink name={name} />;
     },
   },
@@ -104,11 +101,9 @@ function Creations({ person }: { readonly person: PersonReport }) {
   ];
   return (
     <Section title="Schedules, webhooks and fleets" note="keep running">
-      {rows.length === 0 ? (
+      <Rows columns={COLUMNS} rows={rows} keyOf={({ kind, name }) => `${kind} ${name}`}>
         <Empty title="None" />
-      ) : (
-        <Rows columns={COLUMNS} rows={rows} keyOf={({ kind, name }) => `${kind} ${name}`} />
-      )}
+      </Rows>
     </Section>
   );
 }
@@ -117,12 +112,9 @@ interface ConfirmProps {
   readonly person: PersonReport;
   readonly action: Action;
   readonly onDone: (notice: string) => void;
-  readonly onClose: () => void;
 }
 
-function Confirm({ person, action, onDone, onClose }: ConfirmProps) {
-  // After a lost response the keys are gone from the page, but the request must stay the same.
-  const [{ name, keys }] = useState(person);
+function Confirm({ person: { name, keys }, action, onDone }: ConfirmProps) {
   const [owner, setOwner] = useState('');
   const handOverTo = owner.trim() || undefined;
   const { verb, text, done } = ACTIONS[action];
@@ -139,7 +131,6 @@ function Confirm({ person, action, onDone, onClose }: ConfirmProps) {
       verb={verb}
       change={() => changeAccess(name, action, { handOverTo })}
       onDone={finish}
-      onClose={onClose}
     >
       <p>{text}</p>
       {action !== 'readmit' && keys.length > 0 && (
@@ -148,14 +139,7 @@ function Confirm({ person, action, onDone, onClose }: ConfirmProps) {
             This revokes {countText(keys.length, 'API key')}, unless you name a new owner:{' '}
             {keys.map((key) => key.name).join(', ')}.
           </p>
-          <label class="field">
-            New owner (optional)
-            <input
-              onInput={({ currentTarget }) => setOwner(currentTarget.value)}
-              autocomplete="off"
-              placeholder="grace@example.com"
-            />
-          </label>
+          <Field label="New owner (optional)" placeholder="grace@example.com" onText={setOwner} />
         </>
       )}
       {action === 'remove' && (

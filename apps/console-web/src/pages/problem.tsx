@@ -1,4 +1,5 @@
 import { STATUS, TITLES } from '@reeve/console/problem-codes';
+import { Facts } from '../components/panels/facts.tsx';
 import { Empty } from '../components/text/text.tsx';
 
 /** Statuses of transient errors. */
@@ -23,14 +24,7 @@ export function ProblemPage({ code }: { readonly code: string }) {
   return (
     <>
       <h1>{TITLES[status]}</h1>
-      <dl class="facts">
-        {facts.map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-      </dl>
+      <Facts of={facts} />
       <p>In the response, "detail" describes the error and "advice" suggests a fix.</p>
       <p>
         <a class="button" href="/calls">

@@ -1,12 +1,12 @@
 import type { QueueSummary } from '@reeve/console/answers';
 import { PageButton } from '../components/buttons/page-button.tsx';
-import { LatencyThresholdButton, LimitButton, PauseButton } from '../components/buttons/queue-buttons.tsx';
+import { LatencyThresholdButton, PauseButton, QueueLimitButton } from '../components/buttons/queue-buttons.tsx';
 import { ChartsSection, useStatistics } from '../components/charts/statistics.tsx';
 import { StatisticsTable } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Limits } from '../components/layout/settings.tsx';
 import { useUnfinishedFacts } from '../components/panels/count-facts.tsx';
-import { Facts } from '../components/panels/facts.tsx';
+import { FactCard } from '../components/panels/facts.tsx';
 import { useRateSetting } from '../components/panels/rate-limits.tsx';
 import { QueueTenants } from '../components/panels/tenants.tsx';
 import { WaitingReasons } from '../components/panels/waiting-reasons.tsx';
@@ -56,7 +56,7 @@ export function QueuePage({ name }: { readonly name: string }) {
           [
             'Concurrency limit',
             limit === undefined ? 'None' : countText(limit, 'task'),
-            <LimitButton key="" queue={queue} />,
+            <QueueLimitButton key="" queue={queue} />,
           ],
           rate,
           [
@@ -85,15 +85,13 @@ function QueueFacts({ queue }: { readonly queue: QueueSummary }) {
   const { queue: name, readySince } = queue;
   const unfinished = useUnfinishedFacts({ queue: name });
   return (
-    <div class="card">
-      <Facts
-        of={[
-          ...unfinished,
-          ['Oldest ready task', readySince === undefined ? '–' : <Since key="" at={readySince} />],
-          ['Submitted', `${rateText(queue.submittedPerSecond)}/s`],
-          ['Succeeded', `${rateText(queue.succeededPerSecond)}/s`],
-        ]}
-      />
-    </div>
+    <FactCard
+      of={[
+        ...unfinished,
+        ['Oldest ready task', readySince === undefined ? '–' : <Since key="" at={readySince} />],
+        ['Submitted', `${rateText(queue.submittedPerSecond)}/s`],
+        ['Succeeded', `${rateText(queue.succeededPerSecond)}/s`],
+      ]}
+    />
   );
 }

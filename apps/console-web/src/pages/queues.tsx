@@ -1,5 +1,5 @@
 import type { QueueSummary } from '@reeve/console/answers';
-import { LimitButton, PauseButton } from '../components/buttons/queue-buttons.tsx';
+import { PauseButton, QueueLimitButton } from '../components/buttons/queue-buttons.tsx';
 import { RangePicker, useStatistics } from '../components/charts/statistics.tsx';
 import { useSummaryColumns } from '../components/charts/statistics-table.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
@@ -31,7 +31,7 @@ export function QueuesPage() {
       is: 'actions',
       cell: (queue) => (
         <>
-          <LimitButton queue={queue} />
+          <QueueLimitButton queue={queue} />
           <PauseButton queue={queue} />
         </>
       ),
@@ -42,11 +42,9 @@ export function QueuesPage() {
       <PageHeader title={countText(queues.length, 'queue')}>
         <RangePicker />
       </PageHeader>
-      {queues.length === 0 ? (
+      <LongRows columns={columns} rows={queues} keyOf={({ queue }) => queue}>
         <Empty title="No queues yet">A queue appears once it has a worker, a task or a setting.</Empty>
-      ) : (
-        <LongRows columns={columns} rows={queues} keyOf={({ queue }) => queue} />
-      )}
+      </LongRows>
       <WaitingReasons reasons={now?.reasons ?? []} />
       <RateLimits />
       <Breakers />

@@ -1,17 +1,15 @@
 import type { ScheduleReport } from '@reeve/sdk';
-import { useState } from 'preact/hooks';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
-import { BackfillDialog } from '../components/dialogs/backfill-dialog.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
 import { OVERLAP_TEXTS, ScheduleDialog } from '../components/dialogs/schedule-dialog.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
-import { Facts } from '../components/panels/facts.tsx';
+import { FactCard } from '../components/panels/facts.tsx';
 import { formatRule, ScheduleActions, ScheduleStatus } from '../components/panels/schedule-parts.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
-import { clockText, countText, durationText, numberText, zone } from '../components/text/format.ts';
+import { clockText, countText, durationText, numberText, useTimeZone } from '../components/text/format.ts';
 import { JsonView } from '../components/text/json-view.tsx';
 import { HandlerLink, PersonLink, QueueLink } from '../components/text/name-links.tsx';
 import { Empty, Time } from '../components/text/text.tsx';
@@ -19,7 +17,6 @@ import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { navigate } from '../data/address.ts';
 import { deleteSchedule } from '../data/changes.ts';
 import { may } from '../data/session.ts';
-import { useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
 
 const PARENTS = [['/schedules', 'Schedules']] as const;
@@ -33,14 +30,8 @@ const SKIP_TEXTS = {
 export function SchedulePage({ name }: { readonly name: string }) {
   // The list is cached by the server, so open tabs cause no further coordinator reads.
   const read = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
-  const [opened, setOpened] = useState<{
-    readonly dialog: 'backfill' | 'edit' | 'delete';
-    readonly schedule: ScheduleReport;
-  }>();
-  const close = () => setOpened(undefined);
   if (read.is !== 'ready') return <Pending of={read} />;
-  // An open dialog outlasts the deletion of its schedule.
-  const schedule = read.data.schedules.find((one) => one.name === name) ?? opened?.schedule;
+  const schedule = read.data.schedules.find((one) => one.name === name);
   if (schedule === undefined) {
     return (
       <>
@@ -49,14 +40,21 @@ export function SchedulePage({ name }: { readonly name: string }) {
       </>
     );
   }
-  const setDialog = (dialog: NonNullable<typeof opened>['dialog']) => setOpened({ dialog, schedule });
   const { reason, warnings = [], task } = schedule;
+  const deletion = (
+    <ActionDialog
+      title={`Delete schedule ${name}?`}
+      verb="Delete"
+      change={() => deleteSchedule(name)}
+      onDone={() => navigate('/schedules', 'replace')}
+    />
+  );
   return (
     <>
       <PageHeader title={name} parents={PARENTS} status={<ScheduleStatus schedule={schedule} />}>
-        <ScheduleActions schedule={schedule} onBackfill={() => setDialog('backfill')} />
-        {mayEdit(schedule) && <GuardedButton onClick={() => setDialog('edit')}>Edit…</GuardedButton>}
-        <GuardedButton onClick={() => setDialog('delete')}>Delete…</GuardedButton>
+        <ScheduleActions schedule={schedule} />
+        {mayEdit(schedule) && <DialogButton dialog={<ScheduleDialog schedule={schedule} />}>Edit…</DialogButton>}
+        <DialogButton dialog={deletion}>Delete…</DialogButton>
       </PageHeader>
       {[...(reason ? [reason.message] : []), ...warnings].map((text) => (
         <p key={text} class="message notice">
@@ -72,17 +70,6 @@ export function SchedulePage({ name }: { readonly name: string }) {
           <JsonView name="payload" value={task.work.payload} />
         </Section>
       )}
-      {opened?.dialog === 'backfill' && <BackfillDialog schedule={schedule} onClose={close} />}
-      {opened?.dialog === 'edit' && <ScheduleDialog schedule={schedule} onClose={close} />}
-      {opened?.dialog === 'delete' && (
-        <ActionDialog
-          title={`Delete schedule ${name}?`}
-          verb="Delete"
-          change={() => deleteSchedule(name)}
-          onDone={() => navigate('/schedules', 'replace')}
-          onClose={close}
-        />
-      )}
     </>
   );
 }
@@ -97,33 +84,31 @@ function ScheduleFacts({ schedule }: { readonly schedule: ScheduleReport }) {
     schedule;
   const { work, queue } = task;
   return (
-    <div class="card">
-      <Facts
-        of={[
-          ['Runs', <code key="">{formatRule(schedule)}</code>, 'wide'],
-          work.kind === 'handler'
-            ? ['Handler', <HandlerLink key="" name={work.handler} />, 'wide']
-            : ['Command', <code key="">{work.shell ?? work.argv.join(' ')}</code>, 'wide'],
-          ['Queue', <QueueLink key="" name={queue} />],
-          ['Author', schedule.by?.[0] && <PersonLink key="" name={schedule.by[0]} />],
-          ['Webhook', describeWebhook(schedule), 'wide'],
-          ['On overlap', OVERLAP_TEXTS[overlap]],
-          ['Missed runs', missed === 'all' ? 'Submit all' : 'Submit the latest'],
-          [
-            'Scheduled runs',
-            `${numberText(counts.submitted)}${runsLeft === undefined ? '' : ` of ${numberText(counts.submitted + runsLeft)}`}`,
-          ],
-          ['Manual runs', schedule.manualRuns && numberText(schedule.manualRuns)],
-          ['Skipped', numberText(counts.missed + counts.overlap + counts.tooLate + counts.paused)],
-          ['From', from === undefined ? undefined : <Time key="" at={from} />],
-          ['Until', until === undefined ? undefined : <Time key="" at={until} />],
-          ['Except', except?.join(', '), 'wide'],
-          ['Spread', spreadMs === 0 ? undefined : durationText(spreadMs)],
-          ['Skip if later than', lateMs === undefined ? undefined : durationText(lateMs)],
-          ['Pause after', pauseAfterFailures === undefined ? undefined : countText(pauseAfterFailures, 'failure')],
-        ]}
-      />
-    </div>
+    <FactCard
+      of={[
+        ['Runs', <code key="">{formatRule(schedule)}</code>, 'wide'],
+        work.kind === 'handler'
+          ? ['Handler', <HandlerLink key="" name={work.handler} />, 'wide']
+          : ['Command', <code key="">{work.shell ?? work.argv.join(' ')}</code>, 'wide'],
+        ['Queue', <QueueLink key="" name={queue} />],
+        ['Author', schedule.by?.[0] && <PersonLink key="" name={schedule.by[0]} />],
+        ['Webhook', describeWebhook(schedule), 'wide'],
+        ['On overlap', OVERLAP_TEXTS[overlap]],
+        ['Missed runs', missed === 'all' ? 'Submit all' : 'Submit the latest'],
+        [
+          'Scheduled runs',
+          `${numberText(counts.submitted)}${runsLeft === undefined ? '' : ` of ${numberText(counts.submitted + runsLeft)}`}`,
+        ],
+        ['Manual runs', schedule.manualRuns && numberText(schedule.manualRuns)],
+        ['Skipped', numberText(counts.missed + counts.overlap + counts.tooLate + counts.paused)],
+        ['From', from === undefined ? undefined : <Time key="" at={from} />],
+        ['Until', until === undefined ? undefined : <Time key="" at={until} />],
+        ['Except', except?.join(', '), 'wide'],
+        ['Spread', spreadMs === 0 ? undefined : durationText(spreadMs)],
+        ['Skip if later than', lateMs === undefined ? undefined : durationText(lateMs)],
+        ['Pause after', pauseAfterFailures === undefined ? undefined : countText(pauseAfterFailures, 'failure')],
+      ]}
+    />
   );
 }
 
@@ -133,7 +118,7 @@ function describeWebhook({ task, omitted }: ScheduleReport & { readonly omitted?
 
 /** Shows the times in the viewer's time zone and, where it differs, in the schedule's. */
 function NextRuns({ schedule: { name, timeZone, cron } }: { readonly schedule: ScheduleReport }) {
-  const own = useStore(zone) === 'utc' ? 'UTC' : undefined;
+  const own = useTimeZone();
   const path = `/schedules/${encodeURIComponent(name)}/next?count=5`;
   const read = useQuery<{ readonly next: readonly number[] }>(path);
   if (read.is !== 'ready' || read.data.next.length === 0) return null;

@@ -3,7 +3,8 @@ import type { TaskReport, WorkerSummary } from '@reeve/sdk';
 import { NOTICE_QUEUE } from '@reeve/tasks/queue-name';
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { ActionForm, type Fields } from '../components/actions/action-form.tsx';
+import { ActionForm } from '../components/actions/action-form.tsx';
+import { Button, CodeField, Field, type Fields, Select, SelectField } from '../components/controls.tsx';
 import { OptionFields } from '../components/dialogs/option-fields.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
@@ -102,33 +103,21 @@ function TaskForm({ query, fields, workers }: FormProps) {
         </p>
       )}
       <div class="field-grid">
-        <label class="field" for="handler">
-          Handler
-          {offered.length === 0 ? (
-            <input
-              id="handler"
-              required
-              autocomplete="off"
-              value={handler}
-              onInput={({ currentTarget }) => setHandler(currentTarget.value)}
-            />
-          ) : (
-            <select
-              id="handler"
-              required
-              value={handler}
-              onChange={({ currentTarget }) => setHandler(currentTarget.value)}
-            >
-              <option value="">Choose a handler</option>
-              {handlers.map((name) => (
-                <option key={name}>{name}</option>
-              ))}
-            </select>
-          )}
-        </label>
+        {offered.length === 0 ? (
+          <Field label="Handler" required value={handler} onText={setHandler} />
+        ) : (
+          <SelectField
+            look="field"
+            label="Handler"
+            required
+            options={[['', 'Choose a handler'], ...handlers]}
+            value={handler}
+            onChoose={setHandler}
+          />
+        )}
         <QueueField initial={query.get('queue')} served={workers && queues} />
       </div>
-      <JsonField label="Payload (JSON)" rows={8} value={payload} onInput={setPayload} placeholder='{"name": "Ada"}' />
+      <CodeField label="Payload (JSON)" rows={8} value={payload} onText={setPayload} placeholder='{"name": "Ada"}' />
       <CopyLatest
         handler={handler}
         label="Copy from the latest task"
@@ -142,15 +131,9 @@ function CommandForm({ query, fields, workers }: FormProps) {
   const readWork = ({ text, optional }: Fields) => ({ shell: text('shell'), cwd: optional('cwd') });
   return (
     <SubmitForm verb="Submit command" fields={fields} submit={submitTask} readWork={readWork}>
-      <label class="field">
-        Shell command
-        <textarea name="shell" required rows={3} spellcheck={false} placeholder="echo hello" />
-      </label>
+      <CodeField label="Shell command" name="shell" required rows={3} placeholder="echo hello" />
       <div class="field-grid">
-        <label class="field">
-          Working directory on the worker (optional)
-          <input name="cwd" autocomplete="off" spellcheck={false} />
-        </label>
+        <Field label="Working directory on the worker (optional)" name="cwd" spellcheck={false} />
         <QueueField
           initial={query.get('queue')}
           served={workers && listRecords(workers).flatMap((one) => (one.runs.includes('commands') ? one.queues : []))}
@@ -179,30 +162,21 @@ function WorkflowForm({ query, fields, workers }: FormProps) {
   return (
     <SubmitForm verb="Submit workflow" fields={fields} submit={submitWorkflow} readWork={readWork}>
       <div class="field-grid">
-        <label class="field">
-          Name
-          <input
-            required
-            list="workflows"
-            autocomplete="off"
-            value={name}
-            onInput={({ currentTarget }) => setName(currentTarget.value)}
-          />
-        </label>
+        <Field label="Name" required list="workflows" value={name} onText={setName} />
         <QueueField
           initial={query.get('queue')}
           served={workers?.flatMap(({ record }) => (record?.workflows ? record.queues : []))}
         />
       </div>
       <Suggestions id="workflows" names={known.map((one) => one.name)} />
-      <JsonField
+      <CodeField
         label="Definition (JSON)"
         rows={12}
         value={definition}
-        onInput={(text) => setTexts([text, input])}
+        onText={(text) => setTexts([text, input])}
         placeholder={EXAMPLE_WORKFLOW}
       />
-      <JsonField label="Input (JSON)" rows={3} value={input} onInput={(text) => setTexts([definition, text])} />
+      <CodeField label="Input (JSON)" rows={3} value={input} onText={(text) => setTexts([definition, text])} />
       <CopyLatest handler={name.trim() && `workflow:${name.trim()}`} label="Copy from the latest run" onLoad={copy} />
     </SubmitForm>
   );
@@ -262,11 +236,7 @@ function QueueField({ initial, served }: QueueFieldProps) {
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
       ) : (
-        <select {...field} onChange={({ currentTarget }) => setTyped(currentTarget.value)}>
-          {limit.map((queue) => (
-            <option key={queue}>{queue}</option>
-          ))}
-        </select>
+        <Select {...field} options={limit} onChoose={setTyped} />
       )}
       <span class="detail" role="status">
         {isUnserved && 'No worker can run the task in this queue, so it will wait.'}
@@ -283,23 +253,6 @@ function Suggestions({ id, names }: { readonly id: string; readonly names: reado
         <option key={name} value={name} />
       ))}
     </datalist>
-  );
-}
-
-interface JsonFieldProps {
-  readonly label: string;
-  readonly rows: number;
-  readonly value: string;
-  readonly placeholder?: string;
-  readonly onInput: (text: string) => void;
-}
-
-function JsonField({ label, onInput, ...rest }: JsonFieldProps) {
-  return (
-    <label class="field">
-      {label}
-      <textarea {...rest} spellcheck={false} onInput={({ currentTarget }) => onInput(currentTarget.value)} />
-    </label>
   );
 }
 
@@ -325,13 +278,7 @@ function CopyLatest({ handler, label, onLoad }: CopyProps) {
   };
   return (
     <p class="row-actions">
-      <button
-        type="button"
-        class="secondary"
-        onClick={() => load().catch((error: Error) => setErrorText(error.message))}
-      >
-        {label}
-      </button>
+      <Button onClick={() => load().catch((error: Error) => setErrorText(error.message))}>{label}</Button>
       {errorText && <span class="error-text">{errorText}</span>}
     </p>
   );

@@ -2,8 +2,9 @@ import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskReport } from '@reeve/sdk';
 import { splitAttempts } from '@reeve/tasks/resumptions';
 import { useMemo, useState } from 'preact/hooks';
-import { AuditLink } from '../components/buttons/audit-link.tsx';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
+import { AuditLink } from '../components/buttons/page-button.tsx';
+import { Button } from '../components/controls.tsx';
 import { lazy } from '../components/layout/lazy.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
@@ -132,9 +133,7 @@ function Graph({ run, workflow: { steps } }: { readonly run: Run; readonly workf
       {isDrawn ? (
         <WorkflowGraph run={run} steps={steps} />
       ) : (
-        <button type="button" class="secondary" onClick={() => setDrawn(true)}>
-          Draw the graph of {steps.length} steps
-        </button>
+        <Button onClick={() => setDrawn(true)}>Draw the graph of {steps.length} steps</Button>
       )}
     </Section>
   );
@@ -146,18 +145,18 @@ interface TimelineProps extends ReportProps {
 }
 
 function RunTimeline({ run, items, finder }: TimelineProps) {
-  const [from, setFrom] = useState<string>();
   const { task, workflow } = run;
+  const steps = workflow?.steps.filter(({ undoes }) => undoes === undefined) ?? [];
   const retryButton = (step: string) => (
-    <GuardedButton
+    <DialogButton
       queues={[task.spec.queue]}
       look="quiet"
-      onClick={() => setFrom(step)}
+      dialog={<RetryDialog task={task} initial={{ from: step }} steps={steps} />}
       label={`Retry from here: ${step}`}
       data-key="r"
     >
       Retry from here…
-    </GuardedButton>
+    </DialogButton>
   );
   return (
     <Section title="Timeline">
@@ -170,14 +169,6 @@ function RunTimeline({ run, items, finder }: TimelineProps) {
           stepAction={task.archived ? undefined : task.status && retryButton}
         />
       </Timeline>
-      {workflow && from !== undefined && (
-        <RetryDialog
-          task={task}
-          initial={{ from }}
-          steps={workflow.steps.filter(({ undoes }) => undoes === undefined)}
-          onClose={() => setFrom(undefined)}
-        />
-      )}
     </Section>
   );
 }

@@ -2,6 +2,8 @@ import type { TaskPage } from '@reeve/console/answers';
 import { parseTime } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
 import { PageButton } from '../components/buttons/page-button.tsx';
+import { Button } from '../components/controls.tsx';
+import { openDialog } from '../components/dialogs/dialog.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { SearchScope } from '../components/layout/search.tsx';
@@ -9,7 +11,7 @@ import { Completeness } from '../components/panels/completeness.tsx';
 import { mayChange, TaskTable } from '../components/tables/task-table.tsx';
 import { useSelection } from '../components/tables/use-selection.ts';
 import { Copyable, Empty, Time } from '../components/text/text.tsx';
-import { GoToTime } from '../components/time/go-to-time.tsx';
+import { GoToTimeDialog } from '../components/time/go-to-time.tsx';
 import { address, type Filter, filterFromQuery, tasksHref, toQuery } from '../data/address.ts';
 import { FILTER_NAMES } from '../data/search-syntax.ts';
 import { pushedOut, stabilizeRows } from '../data/stable-rows.ts';
@@ -73,7 +75,9 @@ export function TasksPage() {
             Older →
           </a>
         )}
-        <GoToTime filter={filter} />
+        <Button data-key="t" onClick={() => openDialog(<GoToTimeDialog filter={filter} />)}>
+          Go to time…
+        </Button>
       </nav>
     </>
   );

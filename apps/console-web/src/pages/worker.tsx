@@ -2,7 +2,7 @@ import type { WorkerSummary } from '@reeve/sdk';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Section } from '../components/layout/section.tsx';
-import { type Fact, Facts } from '../components/panels/facts.tsx';
+import { type Fact, FactCard, Facts } from '../components/panels/facts.tsx';
 import { RecentTasks } from '../components/tables/recent-tasks.tsx';
 import { type ListedWorker, SlotUsage, useWorkers } from '../components/tables/worker-table.tsx';
 import { holdText, numberText, sizeText } from '../components/text/format.ts';
@@ -49,33 +49,29 @@ function WorkerFacts({ worker }: { readonly worker: ListedWorker }) {
   const all = Number.POSITIVE_INFINITY;
   return (
     <>
-      <div class="card">
-        <Facts
+      <FactCard
+        of={[
+          ['Host', host],
+          ['Process id', pid],
+          ['Started', <Time key="" at={startedAt} />],
+          ['Uptime', <Since key="" at={startedAt} />],
+          [
+            'Fleet',
+            fleets.is === 'ready' && fleets.data.fleets.some(({ name }) => name === fleet) ? (
+              <FleetLink key="" name={fleet} />
+            ) : undefined,
+          ],
+          ['Runs', [...runs, ...(workflows ? ['workflows'] : [])].join(', '), 'wide'],
+        ]}
+      />
+      <Section title="Capacity">
+        <FactCard
           of={[
-            ['Host', host],
-            ['Process id', pid],
-            ['Started', <Time key="" at={startedAt} />],
-            ['Uptime', <Since key="" at={startedAt} />],
-            [
-              'Fleet',
-              fleets.is === 'ready' && fleets.data.fleets.some(({ name }) => name === fleet) ? (
-                <FleetLink key="" name={fleet} />
-              ) : undefined,
-            ],
-            ['Runs', [...runs, ...(workflows ? ['workflows'] : [])].join(', '), 'wide'],
+            ['Slots', <SlotUsage key="" worker={worker} />, 'wide'],
+            ...listResources(worker),
+            ['Memory per task', memoryMb === undefined ? undefined : sizeText(memoryMb * MIB)],
           ]}
         />
-      </div>
-      <Section title="Capacity">
-        <div class="card">
-          <Facts
-            of={[
-              ['Slots', <SlotUsage key="" worker={worker} />, 'wide'],
-              ...listResources(worker),
-              ['Memory per task', memoryMb === undefined ? undefined : sizeText(memoryMb * MIB)],
-            ]}
-          />
-        </div>
       </Section>
       <Section title="Routing">
         <div class="card stacked">

@@ -1,13 +1,13 @@
-import type { Workflows } from '@reeve/console/answers';
+import type { TaskSummary, Workflows } from '@reeve/console/answers';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { PageHeader } from '../components/layout/page-header.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
-import { StateCounts } from '../components/panels/state-counts.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
-import { countText, durationText } from '../components/text/format.ts';
+import { countText, durationText, numberText } from '../components/text/format.ts';
 import { State } from '../components/text/status.tsx';
 import { Copyable, Empty, Time } from '../components/text/text.tsx';
+import { type Filter, tasksHref } from '../data/address.ts';
 import { useQuery } from '../data/use-query.ts';
 
 type Runs = Workflows['workflows'][number];
@@ -23,14 +23,12 @@ export function WorkflowsPage() {
         <PageButton href="/submit?workflow=">Submit workflow</PageButton>
       </PageHeader>
       <Completeness of={read.data} />
-      {workflows.length === 0 ? (
+      <Rows columns={COLUMNS} rows={workflows} keyOf={({ name }) => name}>
         <Empty title="No workflow runs yet">
           <p>Define the steps in a YAML file and submit it:</p>
           <Copyable text="reeve workflows submit FILE.yaml" />
         </Empty>
-      ) : (
-        <Rows columns={COLUMNS} rows={workflows} keyOf={({ name }) => name} />
-      )}
+      </Rows>
     </>
   );
 }
@@ -73,3 +71,24 @@ const COLUMNS: readonly Column<Runs>[] = [
     ),
   },
 ];
+
+interface Props {
+  readonly of: Readonly<Partial<Record<TaskSummary['state'], number>>>;
+  /** The filter that selects the counted tasks. */
+  readonly filter: Filter;
+}
+
+/** Task counts by state, each linking to the tasks. */
+function StateCounts({ of, filter }: Props) {
+  return (
+    <ul class="tags counts">
+      {Object.entries(of).map(([state, tasks]) => (
+        <li key={state}>
+          <a href={tasksHref({ state, ...filter })} class={state === 'failed' ? 'danger' : undefined}>
+            {numberText(tasks)} {state}
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,15 +1,15 @@
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
+import { Checkbox, Field } from '../components/controls.tsx';
 import { cancelTask } from '../data/changes.ts';
 
 interface Props {
   readonly taskId: string;
   /** Whether the task may have clean-up steps. */
   readonly isDurable: boolean;
-  readonly onClose: () => void;
 }
 
 /** Cancels a task that has children or steps. */
-export function CancelDialog({ taskId, isDurable, onClose }: Props) {
+export function CancelDialog({ taskId, isDurable }: Props) {
   return (
     <ActionDialog
       title="Cancel this task?"
@@ -18,22 +18,10 @@ export function CancelDialog({ taskId, isDurable, onClose }: Props) {
       change={({ text, optional }) =>
         cancelTask(taskId, { cascade: text('cascade') !== '', force: text('force') !== '', reason: optional('reason') })
       }
-      onClose={onClose}
     >
-      <label class="field">
-        Reason (optional)
-        <input name="reason" autocomplete="off" />
-      </label>
-      <label class="choice">
-        <input type="checkbox" name="cascade" />
-        Also cancel all descendants, except detached ones
-      </label>
-      {isDurable && (
-        <label class="choice">
-          <input type="checkbox" name="force" />
-          Skip the clean-up steps
-        </label>
-      )}
+      <Field label="Reason (optional)" name="reason" />
+      <Checkbox name="cascade">Also cancel all descendants, except detached ones</Checkbox>
+      {isDurable && <Checkbox name="force">Skip the clean-up steps</Checkbox>}
     </ActionDialog>
   );
 }

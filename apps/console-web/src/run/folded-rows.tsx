@@ -1,7 +1,9 @@
 import type { VNode } from 'preact';
+import { Fragment } from 'preact';
 import { useCallback, useMemo, useState } from 'preact/hooks';
-import { numberText } from '../components/text/format.ts';
-import { FoldRow } from './fold-row.tsx';
+import { Button } from '../components/controls.tsx';
+import { countText, durationText, numberText } from '../components/text/format.ts';
+import { StatusBadge } from '../components/text/status.tsx';
 import {
   type Fold,
   type FoldView,
@@ -11,8 +13,9 @@ import {
   listLines,
   type StepSearch,
   searchSteps,
+  summarize,
 } from './model/step-folds.ts';
-import { RowContext, WideRow } from './timeline.tsx';
+import { RowContext, TimelineRow, WideRow } from './timeline.tsx';
 
 const MATCHES_PER_PAGE = 50;
 const NO_SEARCH: StepSearch = { text: '' };
@@ -77,9 +80,9 @@ export function FoldedRows<T extends Item>({ items, depth, finder, renderItem }:
       )}
       {matches !== undefined && matches.length > limit && (
         <WideRow depth={depth}>
-          <button type="button" class="secondary" onClick={() => setMore({ search, limit: limit + MATCHES_PER_PAGE })}>
+          <Button onClick={() => setMore({ search, limit: limit + MATCHES_PER_PAGE })}>
             Show more ({numberText(matches.length - limit)} remaining)
-          </button>
+          </Button>
         </WideRow>
       )}
     </>
@@ -94,4 +97,47 @@ function toggleFold({ openFolds, keptItems }: FoldView, { key, items }: Fold): F
     openFolds: new Set([...openFolds].filter((one) => one !== key)),
     keptItems: new Set([...keptItems].filter((one) => !inside.has(one))),
   };
+}
+
+interface FoldRowProps {
+  readonly fold: Fold;
+  readonly depth: number;
+  readonly isOpen: boolean;
+  readonly onToggle: () => void;
+}
+
+/** One row for the steps of a loop. */
+function FoldRow({ fold: { name, items }, depth, isOpen, onToggle }: FoldRowProps) {
+  const { status, counts, period, workMs } = summarize(items);
+  const note = (
+    <>
+      {countText(items.length, 'step')}:{' '}
+      {[...counts].map(([state, count], at) => (
+        <Fragment key={state}>
+          {at > 0 && ', '}
+          <span class={state === 'failed' ? 'fold-failures' : undefined}>
+            {numberText(count)} {state}
+          </span>
+        </Fragment>
+      ))}
+      {workMs > 0 && ` · ${durationText(workMs)} in steps`}
+    </>
+  );
+  return (
+    <TimelineRow
+      depth={depth}
+      icon="layers"
+      status={status}
+      name={name}
+      note={note}
+      badge={
+        <StatusBadge
+          is={status}
+          word={status === 'failed' ? `${numberText(counts.get('failed') ?? 0)} failed` : undefined}
+        />
+      }
+      period={period}
+      fold={{ isOpen, onToggle }}
+    />
+  );
 }

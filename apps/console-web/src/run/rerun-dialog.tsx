@@ -1,9 +1,9 @@
 import type { TaskReport } from '@reeve/sdk';
 import { toRerunOptions } from '@reeve/sdk-core/options/task-options';
 import { isEncrypted } from '@reeve/tasks/encrypted';
-import { useState } from 'preact/hooks';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
-import type { Fields } from '../components/actions/action-form.tsx';
+import type { Fields } from '../components/controls.tsx';
+import { CodeField } from '../components/controls.tsx';
 import { navigate } from '../data/address.ts';
 import { RequestError } from '../data/api.ts';
 import { submitTask } from '../data/changes.ts';
@@ -12,8 +12,7 @@ import { toMaskQuery } from '../data/revealed.ts';
 import { useQuery } from '../data/use-query.ts';
 
 /** Submits an edited copy of a task. */
-export function RerunDialog({ task, onClose }: { readonly task: TaskReport; readonly onClose: () => void }) {
-  const [initial] = useState(() => formatJson(toRerunRequest(task)));
+export function RerunDialog({ task }: { readonly task: TaskReport }) {
   const isLarge = 'payloadBlob' in task.spec.work;
   const isCiphertext = 'payload' in task.spec.work && isEncrypted(task.spec.work.payload);
   const path = `/tasks/${task.taskId}/value?of=payload&${toMaskQuery(task.taskId)}`;
@@ -31,12 +30,8 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
       change={change}
       isReady={!isLarge || large.is !== 'pending'}
       onDone={({ taskId }) => navigate(`/tasks/${taskId}`)}
-      onClose={onClose}
     >
-      <label class="field">
-        Task (JSON)
-        <textarea name="task" rows={14} spellcheck={false} defaultValue={initial} />
-      </label>
+      <CodeField label="Task (JSON)" name="task" rows={14} defaultValue={formatJson(toRerunRequest(task))} />
       {isLarge && <p class="detail">The payload is too large to edit here. It is kept unless you add "payload".</p>}
       {isCiphertext && <p class="detail">The payload is encrypted. Leave it as it is to submit the same value.</p>}
       {'masked' in task && !isCiphertext && (

@@ -2,6 +2,7 @@ import type { PlannedCall, RetryFlags, RetryResult, TaskReport } from '@reeve/sd
 import { useState } from 'preact/hooks';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
 import { usePlan } from '../components/actions/use-action.ts';
+import { Checkbox, SelectField } from '../components/controls.tsx';
 import { numberText } from '../components/text/format.ts';
 import { navigate } from '../data/address.ts';
 import { retryTask } from '../data/changes.ts';
@@ -16,13 +17,10 @@ interface Props {
   readonly initial: RetryFlags;
   /** The steps from which the task can be repeated. */
   readonly steps: readonly { readonly name: string; readonly release?: string | undefined }[];
-  readonly onClose: () => void;
 }
 
 /** Shows the plan of a retry, or why it is refused, and the flags that change it. */
-export function RetryDialog({ task, initial, steps, onClose }: Props) {
-  // The plan is for this run, also if another user retries the task meanwhile.
-  const [{ taskId, status, archived: isArchived }] = useState(task);
+export function RetryDialog({ task: { taskId, status, archived: isArchived }, initial, steps }: Props) {
   const [flags, setFlags] = useState(initial);
   const change = retryTask({ taskId, finishedAt: status?.finishedAt }, flags);
   const plan = usePlan<RetryResult>(change);
@@ -42,8 +40,7 @@ export function RetryDialog({ task, initial, steps, onClose }: Props) {
       verb={fresh ? 'Retry from start' : 'Retry'}
       change={() => change}
       plan={plan}
-      onDone={({ newTaskId }) => (newTaskId === undefined ? onClose() : navigate(`/tasks/${newTaskId}`))}
-      onClose={onClose}
+      onDone={({ newTaskId }) => newTaskId && navigate(`/tasks/${newTaskId}`)}
     >
       {isArchived && <p>This task is archived, so it runs as a new task. All its work is repeated.</p>}
       {(isArchived ? [] : modes).map(([text, own]) => (
@@ -53,23 +50,21 @@ export function RetryDialog({ task, initial, steps, onClose }: Props) {
         </label>
       ))}
       {from !== undefined && (
-        <label class="choice">
-          Step
-          <select value={from} onChange={({ currentTarget }) => setFlags({ from: currentTarget.value })}>
-            {steps.map(({ name, release }) => (
-              <option key={name} value={name}>
-                {release === undefined ? name : `${name} (release ${release})`}
-              </option>
-            ))}
-          </select>
-        </label>
+        <SelectField
+          look="choice"
+          label="Step"
+          options={steps.map(
+            ({ name, release }) => [name, release === undefined ? name : `${name} (release ${release})`] as const,
+          )}
+          value={from}
+          onChoose={(name) => setFlags({ from: name })}
+        />
       )}
       {plan.isReady && plan.data && <Plan plan={plan.data} />}
       {(needsForce || force) && (
-        <label class="choice">
-          <input type="checkbox" checked={force === true} onChange={() => setFlags({ ...flags, force: !force })} />
+        <Checkbox checked={force === true} onToggle={(isOn) => setFlags({ ...flags, force: isOn })}>
           Repeat the work although its undo has not completed
-        </label>
+        </Checkbox>
       )}
     </ActionDialog>
   );

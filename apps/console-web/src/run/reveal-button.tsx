@@ -1,5 +1,6 @@
 import { useEffect } from 'preact/hooks';
 import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { Button } from '../components/controls.tsx';
 import { reveal, revealedTask } from '../data/revealed.ts';
 import { useStore } from '../data/store.ts';
 import type { Run } from './model/run-events.ts';
@@ -11,9 +12,7 @@ export function RevealButton({ run: { task, journal } }: { readonly run: Run }) 
     return (
       <p class="row-actions">
         <span class="detail">Sensitive values are shown. The audit log has recorded this.</span>
-        <button type="button" class="secondary" onClick={() => revealedTask.set(undefined)}>
-          Mask
-        </button>
+        <Button onClick={() => revealedTask.set(undefined)}>Mask</Button>
       </p>
     );
   if ('omitted' in task || !('masked' in task || (journal !== undefined && 'masked' in journal))) return null;

@@ -1,8 +1,8 @@
 import type { RetryFlags, TaskReport } from '@reeve/sdk';
-import { useState } from 'preact/hooks';
 import { ActionButton } from '../components/actions/action-button.tsx';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { DialogButton, GuardedButton } from '../components/buttons/guarded-button.tsx';
+import { openDialog } from '../components/dialogs/dialog.tsx';
 import { isWorkflow } from '../components/text/task-name.ts';
 import { navigate } from '../data/address.ts';
 import type { RequestError } from '../data/api.ts';
@@ -22,18 +22,17 @@ interface Props {
 
 /** The actions that apply to a task in its current state. An action with options opens a dialog. */
 export function RunActions({ task, journal, hasChildren }: Props) {
-  const [dialog, setDialog] = useState<'cancel' | 'signal' | 'rerun' | 'delete' | RetryFlags>();
   const { taskId, state, status, spec, retry } = task;
   const queues = [spec.queue];
-  const close = () => setDialog(undefined);
   const offerFlags = ({ problem: { code, reason } }: RequestError) => {
-    if (code === 'task_not_resumable') setDialog({ fresh: true });
+    if (code === 'task_not_resumable') openRetry({ fresh: true });
     const hasFlags = code === 'retry_refused' && reason !== 'not_root';
-    if (hasFlags) setDialog({});
+    if (hasFlags) openRetry({});
     return hasFlags;
   };
   const steps = userSteps(journal);
   const starts = isWorkflow(spec.work) ? [] : steps.filter(({ undoes }) => undoes === undefined);
+  const openRetry = (flags: RetryFlags) => openDialog(<RetryDialog task={task} initial={flags} steps={starts} />);
   const { waits = [] } = task;
   const isDurable = steps.length > 0 || retry?.suspended !== undefined || isWorkflow(spec.work);
   const isDelayed = state === 'waiting' && retry?.suspended === undefined && earliestStart(task) > Date.now();
@@ -52,7 +51,7 @@ export function RunActions({ task, journal, hasChildren }: Props) {
           Retry
         </ActionButton>
       )}
-      <RepeatButtons task={task} hasSteps={steps.length > 0} lastStep={starts.at(-1)?.name} onClick={setDialog} />
+      <RepeatButtons task={task} hasSteps={steps.length > 0} lastStep={starts.at(-1)?.name} onClick={openRetry} />
       {isDelayed && (
         <ActionButton queues={queues} look="primary" data-key="s" change={() => startTask(taskId)}>
           Run now
@@ -60,19 +59,19 @@ export function RunActions({ task, journal, hasChildren }: Props) {
       )}
       {!status &&
         (isWorkflow(spec.work) ? waits.length > 0 || hasSignalStep(spec.work as WorkflowCall) : isDurable) && (
-          <GuardedButton
+          <DialogButton
             queues={queues}
             look={waits.length > 0 ? 'primary' : 'secondary'}
             needs="submit"
-            onClick={() => setDialog('signal')}
+            dialog={<SignalDialog taskId={taskId} waits={waits} />}
           >
             Send signal…
-          </GuardedButton>
+          </DialogButton>
         )}
       {!status && hasCancelOptions && (
-        <GuardedButton queues={queues} data-key="c" onClick={() => setDialog('cancel')}>
+        <DialogButton queues={queues} data-key="c" dialog={<CancelDialog taskId={taskId} isDurable={isDurable} />}>
           Cancel task…
-        </GuardedButton>
+        </DialogButton>
       )}
       {!status && !hasCancelOptions && (
         <ActionButton queues={queues} data-key="c" change={() => cancelTask(taskId)}>
@@ -80,32 +79,26 @@ export function RunActions({ task, journal, hasChildren }: Props) {
         </ActionButton>
       )}
       {mayRerun(task) && (
-        <GuardedButton queues={queues} needs="submit" onClick={() => setDialog('rerun')}>
+        <DialogButton queues={queues} needs="submit" dialog={<RerunDialog task={task} />}>
           Edit and rerun…
-        </GuardedButton>
+        </DialogButton>
       )}
       {status && (
-        <GuardedButton queues={queues} onClick={() => setDialog('delete')}>
+        <DialogButton queues={queues} dialog={<DeleteDialog taskId={taskId} />}>
           Delete…
-        </GuardedButton>
+        </DialogButton>
       )}
-      {dialog === 'cancel' && <CancelDialog taskId={taskId} isDurable={isDurable} onClose={close} />}
-      {typeof dialog === 'object' && <RetryDialog task={task} initial={dialog} steps={starts} onClose={close} />}
-      {dialog === 'signal' && <SignalDialog taskId={taskId} waits={waits} onClose={close} />}
-      {dialog === 'delete' && <DeleteDialog taskId={taskId} onClose={close} />}
-      {dialog === 'rerun' && <RerunDialog task={task} onClose={close} />}
     </>
   );
 }
 
-function DeleteDialog({ taskId, onClose }: { readonly taskId: string; readonly onClose: () => void }) {
+function DeleteDialog({ taskId }: { readonly taskId: string }) {
   return (
     <ActionDialog
       title="Delete this task with its payload, result and log?"
       verb="Delete"
       change={() => deleteTask(taskId)}
       onDone={() => navigate('/tasks', 'replace')}
-      onClose={onClose}
     />
   );
 }
@@ -123,7 +116,7 @@ function RepeatButtons({ task: { archived, status, spec }, hasSteps, lastStep, o
   return (
     <>
       {(archived ?? (status && hasSteps && !isWorkflow(spec.work))) && (
-        <GuardedButton queues={queues} onClick={() => onClick({ fresh: true })} {...(archived && { 'data-key': 'r' })}>
+        <GuardedButton queues={queues} onClick={() => onClick({ fresh: true })} data-key={archived && 'r'}>
           Retry from start…
         </GuardedButton>
       )}

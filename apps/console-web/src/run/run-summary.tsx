@@ -14,13 +14,7 @@ import { earliestStart, runStart, toStatusFields } from './model/run-events.ts';
 import { ErrorDetails } from './task-error.tsx';
 
 /** The id, duration and main times of a task, followed by its current wait and its error. */
-export function RunSummary({
-  task,
-  errorSource,
-}: {
-  readonly task: TaskReport;
-  readonly errorSource: ComponentChildren;
-}) {
+export function RunSummary({ task, errorSource }: Readonly<{ task: TaskReport; errorSource: ComponentChildren }>) {
   const { taskId, spec, status, assignment, retry } = task;
   const workerId = assignment?.workerId ?? status?.workerId;
   const from = runStart(task);
@@ -90,6 +84,11 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
   const status = toBadgeStatus(toStatusFields(task), now);
   if (task.status !== undefined) return null;
   if (cancel !== undefined) return <Callout status="cancelled" title="Cancellation requested" />;
+  const because = reason && (
+    <p class="message">
+      Reason: <Explanation text={reason.message} />
+    </p>
+  );
   if (assignment !== undefined) {
     return (
       <Callout
@@ -106,11 +105,7 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
             {progress.note}
           </p>
         )}
-        {reason && (
-          <p class="message">
-            Reason: <Explanation text={reason.message} />
-          </p>
-        )}
+        {because}
       </Callout>
     );
   }
@@ -129,11 +124,7 @@ function CurrentActivity({ task }: { readonly task: TaskReport }) {
   );
   return (
     <Callout status={status} title={title}>
-      {isExplained && reason !== undefined && (
-        <p class="message">
-          Reason: <Explanation text={reason.message} />
-        </p>
-      )}
+      {isExplained && because}
     </Callout>
   );
 }

@@ -2,19 +2,18 @@ import type { OpenWait } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
 import { createKey } from '../components/actions/use-action.ts';
+import { Button, CodeField, Field, SelectField } from '../components/controls.tsx';
 import { signalTask } from '../data/changes.ts';
 import { parseJson } from '../data/parse-json.ts';
 
 interface Props {
   readonly taskId: string;
+  /** As when the dialog opened. If another user answers first, this signal must not go to the next wait. */
   readonly waits: readonly OpenWait[];
-  readonly onClose: () => void;
 }
 
 /** Sends a signal to a durable task or workflow. */
-export function SignalDialog({ taskId, waits: current, onClose }: Props) {
-  // If another user answers first, this signal must not go to the wait that the task opens next.
-  const [waits] = useState(current);
+export function SignalDialog({ taskId, waits }: Props) {
   const [waitName, setWaitName] = useState(waits[0]?.name ?? '');
   const wait = waits.find((one) => one.name === waitName);
   const names = [...new Set((wait === undefined ? waits : [wait]).flatMap(({ signals }) => signals))];
@@ -39,43 +38,27 @@ export function SignalDialog({ taskId, waits: current, onClose }: Props) {
         })
       }
       isReady={name !== ''}
-      onClose={onClose}
     >
       {waits.length > 0 && (
-        <label class="field">
-          Wait
-          <select value={waitName} onChange={({ currentTarget }) => selectWait(currentTarget.value)}>
-            {waits.map((one) => (
-              <option key={one.name} value={one.name}>
-                {one.name}
-              </option>
-            ))}
-            <option value="">Any wait, including a later one</option>
-          </select>
-        </label>
-      )}
-      <label class="field">
-        Signal name
-        <input
-          value={typedName}
-          autocomplete="off"
-          aria-describedby="awaited"
-          onInput={({ currentTarget }) => setName(currentTarget.value)}
+        <SelectField
+          look="field"
+          label="Wait"
+          options={[...waits.map((one) => one.name), ['', 'Any wait, including a later one']]}
+          value={waitName}
+          onChoose={selectWait}
         />
-      </label>
+      )}
+      <Field label="Signal name" value={typedName} aria-describedby="awaited" onText={setName} />
       <p class="detail" id="awaited">
         {names.length > 0 && 'The task is waiting for: '}
         {names.map((one) => (
-          <button key={one} type="button" class="chip" aria-pressed={one === name} onClick={() => setName(one)}>
+          <Button key={one} class="chip" aria-pressed={one === name} onClick={() => setName(one)}>
             {one}
-          </button>
+          </Button>
         ))}
         {wait === undefined && ' The signal is buffered until a wait takes it.'}
       </p>
-      <label class="field">
-        Payload (JSON, optional)
-        <textarea rows={5} spellcheck={false} name="payload" />
-      </label>
+      <CodeField label="Payload (JSON, optional)" rows={5} name="payload" />
     </ActionDialog>
   );
 }

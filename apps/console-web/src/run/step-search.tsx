@@ -1,3 +1,4 @@
+import { Button, SearchField } from '../components/controls.tsx';
 import { countText, numberText } from '../components/text/format.ts';
 import { countStates, type Item, isSearching, type StepSearch, searchSteps } from './model/step-folds.ts';
 
@@ -18,24 +19,17 @@ export function StepSearchBar({ items, search, onChange }: Props) {
   if (search.state !== undefined && !counts.has(search.state)) counts.set(search.state, 0);
   return (
     <div class="bar step-search">
-      <input
-        type="search"
-        aria-label="Search steps"
-        placeholder="Search steps"
-        value={search.text}
-        onInput={({ currentTarget }) => onChange({ ...search, text: currentTarget.value })}
-      />
+      <SearchField label="Search steps" value={search.text} onText={(text) => onChange({ ...search, text })} />
       <fieldset class="status-filter" aria-label="Filter steps by state">
         {[...counts].map(([state, count]) => (
-          <button
+          <Button
             key={state}
-            type="button"
             class="chip"
             aria-pressed={state === search.state}
             onClick={() => onChange({ ...search, state: state === search.state ? undefined : state })}
           >
             {numberText(count)} {state}
-          </button>
+          </Button>
         ))}
       </fieldset>
       <span class="detail" role="status">

@@ -1,7 +1,8 @@
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { Button, Checkbox, SearchField, SelectField } from '../components/controls.tsx';
 import { Section } from '../components/layout/section.tsx';
 import { countText, numberText, sizeText } from '../components/text/format.ts';
-import { TerminalText } from '../components/text/text.tsx';
+import { LogTail } from '../components/text/text.tsx';
 import { BACKGROUND_REFRESH, fetchLog, type RequestError } from '../data/api.ts';
 import { liveState } from '../data/live.ts';
 import { toMaskQuery } from '../data/revealed.ts';
@@ -50,35 +51,25 @@ function LogViewer({ taskId, attempts, onMasked }: Omit<Props, 'queue'> & Pick<L
   return (
     <>
       <div class="bar log-tools">
-        <input
-          type="search"
-          aria-label="Search the log"
-          placeholder="Search the log"
-          value={wanted}
-          onInput={({ currentTarget }) => setWanted(currentTarget.value)}
-        />
+        <SearchField label="Search the log" value={wanted} onText={setWanted} />
         {attempts > 1 && (
-          <label class="choice">
-            Attempt
-            <select value={attempt} onChange={({ currentTarget }) => choose(Number(currentTarget.value))}>
-              {Array.from({ length: Math.min(attempts, 100) }, (_, at) => attempts - at).map((one) => (
-                <option key={one} value={one}>
-                  {one}
-                </option>
-              ))}
-            </select>
-          </label>
+          <SelectField
+            look="choice"
+            label="Attempt"
+            options={Array.from({ length: Math.min(attempts, 100) }, (_, at) => `${attempts - at}`)}
+            value={`${attempt}`}
+            onChoose={(one) => choose(Number(one))}
+          />
         )}
         {log?.state === 'running' && (
-          <label class="choice">
-            <input type="checkbox" checked={follows} onChange={() => setFollows(!follows)} />
+          <Checkbox checked={follows} onToggle={setFollows}>
             Follow
-          </label>
+          </Checkbox>
         )}
         {log !== undefined && log.from > 0 && (
-          <button type="button" class="secondary" onClick={() => showEarlier(WINDOW_BYTES)}>
+          <Button onClick={() => showEarlier(WINDOW_BYTES)}>
             Load earlier ({numberText(Math.ceil(log.from / 1024))} KiB remaining)
-          </button>
+          </Button>
         )}
         {log !== undefined && (
           <a
@@ -126,26 +117,9 @@ function LogMatches({ log, wanted }: { readonly log: LogWindow; readonly wanted:
 }
 
 function LogText({ log }: { readonly log: LogWindow }) {
-  const block = useRef<HTMLPreElement>(null);
-  const isAtEnd = useRef(true);
   const text = decodeLog(log);
-  useLayoutEffect(() => {
-    if (isAtEnd.current && block.current !== null) block.current.scrollTop = block.current.scrollHeight;
-  }, [text]);
-  const scrolled = ({
-    currentTarget: { scrollTop, scrollHeight, clientHeight },
-  }: {
-    currentTarget: HTMLPreElement;
-  }) => {
-    isAtEnd.current = scrollHeight - scrollTop - clientHeight < 8;
-  };
   if (text === '') return <p class="card detail">{log.state === 'over' ? 'No output.' : 'No output yet.'}</p>;
-  return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
-    <pre ref={block} class="log" tabIndex={0} onScroll={scrolled}>
-      <TerminalText text={text} />
-    </pre>
-  );
+  return <LogTail class="log" text={text} />;
 }
 
 interface LogOptions {

@@ -1,6 +1,7 @@
 import type { TaskChildren } from '@reeve/console/run-answers';
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
+import { Button } from '../components/controls.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { countText, numberText } from '../components/text/format.ts';
@@ -59,14 +60,13 @@ export function TaskRows({ run, depth, stepAction, finder }: RowsProps & { reado
   );
 }
 
-interface NestedProps {
+interface TaskRowProps {
   readonly taskId: string;
-  readonly finishedAt: number | undefined;
   readonly depth: number;
 }
 
 /** Fetches another task and shows its rows. */
-function NestedTask({ taskId, finishedAt, depth }: NestedProps) {
+function NestedTask({ taskId, finishedAt, depth }: TaskRowProps & { readonly finishedAt: number | undefined }) {
   const read = useRun(taskId, finishedAt ?? 'news');
   if (read.is === 'ready') return <TaskRows run={read.data} depth={depth} />;
   return (
@@ -108,21 +108,9 @@ function ChildRow({ item: { child, name, status, period, isWait }, preview, dept
 }
 
 /** One row for many children, which expands to a filtered page of them. */
-function ChildGroup({
-  taskId,
-  item,
-  depth,
-}: {
-  readonly taskId: string;
-  readonly item: ItemOf<'children'>;
-  readonly depth: number;
-}) {
-  const {
-    family: { counts },
-    status,
-    period,
-    isWait,
-  } = item;
+function ChildGroup({ taskId, item, depth }: TaskRowProps & { readonly item: ItemOf<'children'> }) {
+  const { family, status, period, isWait } = item;
+  const { counts } = family;
   const states = TASK_STATUSES.filter((one) => countOf(counts, one) > 0);
   return (
     <TimelineRow
@@ -142,15 +130,7 @@ function ChildGroup({
 }
 
 /** A page of children, failed ones first, with a filter by status. */
-function ChildList({
-  taskId,
-  step,
-  depth,
-}: {
-  readonly taskId: string;
-  readonly step?: string;
-  readonly depth: number;
-}) {
+function ChildList({ taskId, step, depth }: TaskRowProps & { readonly step?: string }) {
   const [{ status, limit }, setView] = useState<{ status?: TaskStatus; limit: number }>({ limit: CHILDREN_PER_PAGE });
   const narrowed = status === undefined ? {} : statusFilter(status);
   const query = toQuery({ ...narrowed, ...(step !== undefined && { step }), limit: `${limit}` });
@@ -175,9 +155,9 @@ function ChildList({
       <WideRow depth={depth}>
         <fieldset class="status-filter" aria-label="Filter children by status">
           {TASK_STATUSES.filter((one) => one === status || countOf(counts, one) > 0).map((one) => (
-            <button key={one} type="button" class="chip" aria-pressed={one === status} onClick={() => choose(one)}>
+            <Button key={one} class="chip" aria-pressed={one === status} onClick={() => choose(one)}>
               <StatusIcon is={one} /> {numberText(countOf(counts, one))} {one}
-            </button>
+            </Button>
           ))}
           <a href={tasksHref({ ...filter, ...narrowed })}>View in task list</a>
         </fieldset>
@@ -195,11 +175,7 @@ function ChildList({
           <span class="detail">
             Showing {numberText(children.length)} of {numberText(total)}, failed and unfinished first.
           </span>{' '}
-          {limit < CHILDREN_MAX && (
-            <button type="button" class="secondary" onClick={showMore}>
-              Show more
-            </button>
-          )}
+          {limit < CHILDREN_MAX && <Button onClick={showMore}>Show more</Button>}
         </WideRow>
       )}
     </>

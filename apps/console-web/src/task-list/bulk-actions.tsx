@@ -1,9 +1,8 @@
 import type { TaskSummary } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
 import { ActionButton } from '../components/actions/action-button.tsx';
 import { ActionDialog } from '../components/actions/action-dialog.tsx';
-import { GuardedButton } from '../components/buttons/guarded-button.tsx';
-import { type PendingChange, pendingChange } from '../components/dialogs/change-dialog.tsx';
+import { DialogButton } from '../components/buttons/guarded-button.tsx';
+import { ChangeDialog, type PendingChange } from '../components/dialogs/change-dialog.tsx';
 import type { Selection } from '../components/tables/use-selection.ts';
 import { countText } from '../components/text/format.ts';
 import type { Filter } from '../data/address.ts';
@@ -44,14 +43,14 @@ export function BulkActions({ filter, hasTasks, selection }: Props) {
     <div class="row-actions">
       <SelectionActions {...selection} />
       {offered.map(({ do: what, verb, key }) => (
-        <GuardedButton
+        <DialogButton
           key={what}
           queues={listQueues(filter)}
-          onClick={() => pendingChange.set({ do: what, filter })}
-          {...(key && { 'data-key': key })}
+          data-key={key}
+          dialog={<ChangeDialog do={what} filter={filter} />}
         >
           {verb} all…
-        </GuardedButton>
+        </DialogButton>
       ))}
     </div>
   );
@@ -59,7 +58,6 @@ export function BulkActions({ filter, hasTasks, selection }: Props) {
 
 /** Each button covers the selected tasks that it applies to. Succeeded tasks run again only after a confirmation. */
 function SelectionActions({ selected, select }: Selection) {
-  const [repeated, setRepeated] = useState<readonly TaskSummary[]>();
   const unfinished = selected.filter(({ finishedAt }) => finishedAt === undefined);
   const succeeded = selected.filter(({ state }) => state === 'succeeded');
   const failed = selected.filter((task) => !unfinished.includes(task) && !succeeded.includes(task));
@@ -68,17 +66,20 @@ function SelectionActions({ selected, select }: Selection) {
       tasks.map(({ taskId }) => taskId),
       'remove',
     );
+  const title = `Run ${countText(succeeded.length, 'succeeded task')} again?`;
+  const repeat = <ActionDialog title={title} verb="Retry" change={() => retrySelected(succeeded)} />;
   return (
     <>
+      {' '}
       {failed.length > 0 && (
         <ActionButton queues="any" data-key="r" change={() => retrySelected(failed)} onDone={() => deselect(failed)}>
           Retry {failed.length} selected
         </ActionButton>
       )}
       {succeeded.length > 0 && (
-        <GuardedButton queues="any" data-key="r" onClick={() => setRepeated(succeeded)}>
+        <DialogButton queues="any" data-key="r" dialog={repeat}>
           Retry {succeeded.length} succeeded…
-        </GuardedButton>
+        </DialogButton>
       )}
       {unfinished.length > 0 && (
         <ActionButton
@@ -89,14 +90,6 @@ function SelectionActions({ selected, select }: Selection) {
         >
           Cancel {unfinished.length} selected
         </ActionButton>
-      )}
-      {repeated && (
-        <ActionDialog
-          title={`Run ${countText(repeated.length, 'succeeded task')} again?`}
-          verb="Retry"
-          change={() => retrySelected(repeated)}
-          onClose={() => setRepeated(undefined)}
-        />
       )}
     </>
   );

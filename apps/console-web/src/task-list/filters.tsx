@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { Select, toSubmitHandler } from '../components/controls.tsx';
 import { toTypedFilter } from '../components/time/typed-time.ts';
 import { type Filter, navigate, tasksHref } from '../data/address.ts';
 import { FILTER_NAMES } from '../data/search-syntax.ts';
@@ -20,10 +21,8 @@ export function Filters({ filter }: { readonly filter: Filter }) {
     const query = new URLSearchParams(left.map(([key, one]) => [key, one]));
     return left.length === 0 ? tasksHref({}) : `/tasks?${query}`;
   };
-  const add = (event: SubmitEvent) => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
-    const [name, value] = [String(form.get('name')), String(form.get('value')).trim()];
+  const add = toSubmitHandler(({ text }) => {
+    const [name, value] = [text('name'), text('value')];
     const kept = all.filter((one) => one[0] !== 'rootsOnly' || name !== 'parent');
     try {
       if (value !== '') navigate(tasksHref(toTypedFilter([...kept, [name, value]])));
@@ -31,7 +30,7 @@ export function Filters({ filter }: { readonly filter: Filter }) {
     } catch (error) {
       setProblem((error as Error).message);
     }
-  };
+  });
   return (
     <div class="filters">
       {others.parent === undefined && (
@@ -58,13 +57,11 @@ export function Filters({ filter }: { readonly filter: Filter }) {
       <details>
         <summary>+ Add filter</summary>
         <form onSubmit={add}>
-          <select name="name" aria-label="Filter field">
-            {[...FILTER_NAMES, 'tag']
-              .filter((name) => name !== 'text' || may('payloads', 'any'))
-              .map((name) => (
-                <option key={name}>{name}</option>
-              ))}
-          </select>
+          <Select
+            name="name"
+            aria-label="Filter field"
+            options={[...FILTER_NAMES, 'tag'].filter((name) => name !== 'text' || may('payloads', 'any'))}
+          />
           <input
             name="value"
             aria-label="Filter value, for example 2h for a time or customer=42 for a tag"

@@ -14,6 +14,14 @@ interface ApiErrorFacts {
 /** An error raised by the HTTP layer rather than by the SDK. */
 export class ApiError extends CodedError<ApiErrorFacts> {}
 
+export function invalidArgument(message: string, advice?: string): ApiError {
+  return new ApiError({ code: 'invalid_argument', ...(advice !== undefined && { advice }) }, message);
+}
+
+export function notAllowed(message: string, advice?: string): ApiError {
+  return new ApiError({ code: 'not_allowed', ...(advice !== undefined && { advice }) }, message);
+}
+
 /** Fastify's own messages for these errors do not name the fix. */
 const FASTIFY_DETAILS: Readonly<Record<string, string>> = {
   unsupported_media_type: 'Unsupported Content-Type. Send "Content-Type: application/json".',
@@ -26,14 +34,8 @@ export function toProblemDetails(error: unknown): ProblemDetails {
   const status = code === 'internal_error' ? 500 : STATUS[code];
   const { advice: ownAdvice } = isCoded && 'advice' in error.facts ? error.facts : {};
   const { detail, advice = ownAdvice } = findOutageTexts(error) ?? {};
-  const {
-    taskId,
-    index,
-    reason,
-    encryptionKeyId,
-    inPlace,
-    status: final,
-  } = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
+  const facts = error instanceof ReeveError ? error.facts : ({} as ReeveFacts);
+  const { taskId, index, reason, encryptionKeyId, inPlace, status: final } = facts;
   return {
     type: `/problems/${code}`,
     title: TITLES[status] ?? 'Internal server error',

@@ -4,7 +4,7 @@ import { deferred } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { Caller } from '../auth/caller.ts';
 import { ApiError } from './api-error.ts';
-import { IdempotencyStore } from './idempotency/idempotency-store.ts';
+import type { IdempotencyStore } from './idempotency/idempotency-store.ts';
 import type { RequestContext } from './route.ts';
 
 type Context = RequestContext<never, never>;

@@ -7,14 +7,14 @@ export const SHARED_HEADER = {
 };
 
 /** Reads the acceptable response age from the `Cache-Control` request header (RFC 9111, 5.2.1.1). */
-export function parseFreshness(cacheControl = ''): RequestContext<unknown, unknown>['freshness'] {
+export function parseFreshness(cacheControl = ''): RequestContext['freshness'] {
   const [, seconds = 0] = /(?:^|,)\s*max-age="?(\d+)/i.exec(cacheControl) ?? [];
   return Number(seconds) >= SHARED_SECONDS && !/no-cache/i.test(cacheControl) ? 'recent' : 'now';
 }
 
 /** Reads from the coordinator, sharing the read if the caller allows it. @param name the cache key */
 export function readShared<T>(
-  { state: { shared }, freshness, signal }: Pick<RequestContext<unknown, unknown>, 'state' | 'freshness' | 'signal'>,
+  { state: { shared }, freshness, signal }: Pick<RequestContext, 'state' | 'freshness' | 'signal'>,
   name: string,
   read: (options: { readonly signal?: AbortSignal }) => Promise<T>,
 ): Promise<T> {

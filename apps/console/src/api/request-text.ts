@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { readJson } from '@reeve/base';
-import { ApiError } from './api-error.ts';
+import { invalidArgument } from './api-error.ts';
 
 const BYTE_ORDER_MARK = /^\uFEFF/;
 
@@ -16,7 +16,7 @@ export function decodeUtf8(bytes: Buffer, subject: string): string {
   if (!isUtf16 && isUtf8(bytes)) return bytes.toString().replace(BYTE_ORDER_MARK, '');
   const advice = 'Send UTF-8. In Windows PowerShell, pass -ContentType "application/json; charset=utf-8".';
   const guess = isUtf16 ? 'UTF-16' : 'Windows-1252 or Latin-1';
-  throw new ApiError({ code: 'invalid_argument', advice }, `${subject} is not valid UTF-8. It may be ${guess}.`);
+  throw invalidArgument(`${subject} is not valid UTF-8. It may be ${guess}.`, advice);
 }
 
 /** Parses a request body. An empty one counts as `{}`. @throws ApiError `invalid_argument` */
@@ -28,5 +28,5 @@ export function parseJsonBody(bytes: Buffer): unknown {
 export function parseJson(text: string, subject: string): unknown {
   const json = readJson(text);
   if ('value' in json) return json.value;
-  throw new ApiError({ code: 'invalid_argument' }, `${subject} ${json.problem}`);
+  throw invalidArgument(`${subject} ${json.problem}`);
 }

@@ -8,7 +8,7 @@ import type { Right } from '../auth/rights.ts';
 import type { ConsoleState } from '../console-state.ts';
 
 /** An authenticated request. */
-export interface RequestContext<Query, Body> {
+export interface RequestContext<Query = unknown, Body = unknown> {
   readonly state: ConsoleState;
   readonly caller: Caller;
   readonly operationId: string;

@@ -1,15 +1,13 @@
 import type { TaskRequest } from '@reeve/sdk';
+import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
 import { ANONYMOUS, type AuditDetails, describeRoute, toOutcome } from '@reeve/tasks/audit';
 import type { FastifyRequest } from 'fastify';
 import { toProblemDetails } from '../api/api-error.ts';
 import type { ApiRoute, RequestContext } from '../api/route.ts';
-import { summarizeSubmission } from '../api/tasks/audit-details.ts';
 import type { ConsoleState } from '../console-state.ts';
 import type { ServerOptions } from '../http/server-options.ts';
 import type { Actor } from './audit.ts';
-import { recallCaller } from './request-caller.ts';
-
-type Context = RequestContext<unknown, unknown>;
+import { recallCaller } from './audit.ts';
 
 /** The errors that already have their entry. */
 const recorded = new WeakSet<object>();
@@ -40,15 +38,15 @@ function collectSubmits(tasks: AuditDetails[][]) {
 
 /** Records the lines of a streamed submit with their outcomes. They are submitted in batches, so none waits for its entry. */
 export class LineAudit {
-  readonly #context: Context;
+  readonly #context: RequestContext;
   readonly #open = new Map<number, AuditDetails[][]>();
 
-  constructor(context: Context) {
+  constructor(context: RequestContext) {
     this.#context = context;
   }
 
   /** Returns the context with which a line is authorized. */
-  watch(line: number): Context {
+  watch(line: number): RequestContext {
     return { ...this.#context, onSubmit: collectSubmits(this.#open.getOrInsert(line, [])) };
   }
 
@@ -116,4 +114,13 @@ export function auditProblem({ state, guard }: ServerOptions, request: FastifyRe
   if (described.action === 'task.signal' && outcome === 'unknown') return;
   const caller = known ?? { name: ANONYMOUS, address: guard.findAddress(request) };
   void state.audit.note({ caller, call, ...described, outcome, reason: code });
+}
+
+/** Names the work of a task for the audit log. The payload, the arguments and the environment stay out. */
+export function summarizeSubmission(request: TaskRequest): AuditDetails {
+  const { queue = SPEC_DEFAULTS.queue } = request;
+  if (!('handler' in request))
+    return { command: 'shell' in request && request.shell ? 'sh' : request.argv?.[0]?.split(/\s/, 1)[0], queue };
+  const workflow = parseWorkflowName(request.handler);
+  return workflow === undefined ? { handler: request.handler, queue } : { workflow, queue };
 }

@@ -1,6 +1,6 @@
 import { type IndexFilter, isOutputCause } from '@reeve/task-index';
 import { NOTICE_QUEUE } from '@reeve/tasks';
-import { ApiError } from '../api/api-error.ts';
+import { type ApiError, notAllowed } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { coversQueue, listRights, READ_ONLY_RIGHTS, type Right, type Rights } from './rights.ts';
 import { LINK_USER_NAME, type Person } from './users/person.ts';
@@ -62,7 +62,7 @@ function missingRightError(caller: Caller, right: Right): ApiError {
     caller.kind === 'user'
       ? `Ask an administrator of the console for a grant with the "${right}" right.`
       : `Create an API key with that right: reeve token create NAME --may ${right}`;
-  return new ApiError({ code: 'not_allowed', advice }, `${describeCaller(caller)} ${fact}.`);
+  return notAllowed(`${describeCaller(caller)} ${fact}.`, advice);
 }
 
 /** The subject of an error message. */
@@ -78,9 +78,9 @@ export function requireAllQueues(caller: Caller): void {
     kind === 'user'
       ? [`user "${excerpt(name)}"`, 'Ask an administrator of the console for a grant without a queue restriction.']
       : ['the API key', 'Use an API key without a queue restriction.'];
-  throw new ApiError(
-    { code: 'not_allowed', advice },
+  throw notAllowed(
     `This request needs access to all queues, but ${subject} is restricted to: ${queues.join(', ')}.`,
+    advice,
   );
 }
 
@@ -104,14 +104,14 @@ function foreignQueueError(caller: Caller, queue: string): ApiError {
     caller.kind === 'user'
       ? `${describeCaller(caller)} may not do this in ${queue}, only in: ${allowed}.`
       : `This API key cannot access ${queue}. It is restricted to: ${allowed}.`;
-  return new ApiError({ code: 'not_allowed' }, message);
+  return notAllowed(message);
 }
 
 /** @throws ApiError `not_allowed` for the notification queue, whose messages Reeve signs as its own */
 export function rejectReservedQueue(queue: string): void {
   if (queue !== NOTICE_QUEUE) return;
   const advice = 'To call a webhook when a task finishes, set "notify" on the task.';
-  throw new ApiError({ code: 'not_allowed', advice }, `Queue "${queue}" is reserved for Reeve's notifications.`);
+  throw notAllowed(`Queue "${queue}" is reserved for Reeve's notifications.`, advice);
 }
 
 /**

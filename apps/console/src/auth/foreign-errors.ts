@@ -8,7 +8,7 @@ import { indexMasked, queryHistory } from '../api/tasks/archived-tasks.ts';
 import { TaskMasker } from '../sensitive/task-masker.ts';
 import { type Caller, hasRight } from './caller.ts';
 
-type Context = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' | 'signal'>;
+type Context = Pick<RequestContext, 'state' | 'caller' | 'signal'>;
 
 const HIDDEN_TEXT = 'Hidden, because it may quote a task in a queue that you cannot access.';
 const FAILED = ['failed', 'lost', 'cancelled', 'expired'] as const;

@@ -3,11 +3,12 @@ import { isIP } from 'node:net';
 import { readTokenTaskId } from '@reeve/sdk/following';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
-import { rememberCaller } from '../audit/request-caller.ts';
+import { rememberCaller } from '../audit/audit.ts';
 import { Networks } from '../http/networks.ts';
 import { type Caller, narrowTo } from './caller.ts';
 import { findClientAddress } from './client-address.ts';
 import type { Cookies } from './cookies.ts';
+import type { SignedIn } from './key-sessions.ts';
 import { findLinkCaller, type KeySessions, type Principal } from './key-sessions.ts';
 import { isLinkKey, type Redemption } from './links/links.ts';
 import type { ProxyOptions } from './proxy-login.ts';
@@ -136,11 +137,7 @@ export class Guard {
   }
 
   /** Exchanges a link key or API key for a session cookie. @throws ApiError as for `admit` */
-  async enter(
-    request: Request,
-    key: string,
-    now: number,
-  ): Promise<{ readonly caller: Caller; readonly cookie: string }> {
+  async enter(request: Request, key: string, now: number): Promise<SignedIn> {
     this.checkOrigin(request);
     const check = () => (isLinkKey(key) ? this.#openLink(key, now) : this.#authenticateKey(key, now));
     const { caller, cookie } = await this.#options.keySessions.start(check, now);
@@ -148,10 +145,7 @@ export class Guard {
   }
 
   /** Signs the user of a proxy in again after a sign-out. @throws ApiError as for `identify` */
-  async enterThroughProxy(
-    request: Request,
-    now: number,
-  ): Promise<{ readonly caller: Caller; readonly cookie: string }> {
+  async enterThroughProxy(request: Request, now: number): Promise<SignedIn> {
     const { proxyLogin, users } = this.#options;
     const user = proxyLogin?.readUser(request);
     if (user === undefined || users === undefined) throw this.#unauthenticated('No key was sent.');

@@ -21,6 +21,12 @@ export interface Principal {
   readonly claim: string;
 }
 
+/** A new session, with its `Set-Cookie` header. */
+export interface SignedIn {
+  readonly caller: Caller;
+  readonly cookie: string;
+}
+
 export function findLinkCaller(kind: string, person: Person | undefined): Principal | undefined {
   if (!Object.hasOwn(LINK_CALLERS, kind)) return undefined;
   return {
@@ -55,7 +61,7 @@ export class KeySessions {
   }
 
   /** @param check authenticates the link or the API key */
-  async start(check: () => Promise<Principal>, now: number): Promise<{ caller: Caller; cookie: string }> {
+  async start(check: () => Promise<Principal>, now: number): Promise<SignedIn> {
     const { latest } = await this.#directory.getSignOuts();
     const { claim, caller } = await check();
     // A link is not checked again, so a sign-out during its check must end the session. A key may have just signed out.

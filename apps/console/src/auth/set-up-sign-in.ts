@@ -1,7 +1,7 @@
 import { invariant, type Logger } from '@reeve/base';
 import type { Cookies } from './cookies.ts';
 import { CALLBACK_PATH, OidcLogin } from './oidc/oidc-login.ts';
-import type { OidcOptions } from './oidc/oidc-options.ts';
+import type { OidcOptions } from './oidc/provider.ts';
 import { ProxyLogin, type ProxyOptions } from './proxy-login.ts';
 import { GrantList } from './users/grant-list.ts';
 import type { Grant } from './users/grants.ts';

@@ -4,18 +4,18 @@ import { createStreamResponse, getSession, type SubmittedTask, withSender } from
 import { TaskStore, unwrapRecord } from '@reeve/task-store';
 import { CANCEL_REASON_MAX, SIGNAL_BYTES_MAX, type TaskSpec } from '@reeve/tasks';
 import * as z from 'zod';
-import { ApiError } from '../api/api-error.ts';
+import { type ApiError, notAllowed } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import type { RouteDescription } from '../api/route.ts';
+import { requestIdField, waitField } from '../api/schemas/request-fields.ts';
 import { changed } from '../api/schemas/responses.ts';
 import { sentSignal } from '../api/schemas/step-responses.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../api/schemas/stream-query.ts';
-import { requestIdField, waitField } from '../api/schemas/wait-field.ts';
 import { type Actor, toSignalSender } from '../audit/audit.ts';
 import { auditChange } from '../audit/audit-request.ts';
 import { hasRight } from '../auth/caller.ts';
 import type { ConsoleState } from '../console-state.ts';
-import { auditReveal, findKeys, maskEvents, rejectMask, revealEvents } from '../sensitive/reveal.ts';
+import { auditRevealOnce, findKeys, maskEvents, rejectMask, revealEvents } from '../sensitive/reveal.ts';
 import type { TokenHolder } from './token-verifier.ts';
 
 export interface BrowserContext<Query, Body> extends TokenHolder {
@@ -70,7 +70,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     run: async (context: BrowserContext<z.infer<typeof streamQuery>, undefined>) => {
       const { state, claims, query, signal } = context;
       const { task, spec } = await openTask(context, 'stream_expired');
-      const audit = auditOnce(context);
+      const audit = auditRevealOnce({ state, caller: context.caller, call: 'GET /browser/stream' }, claims.taskId);
       const keys = await requireKeys(context, spec);
       const masking = { state, spec, choose: chooseForToken(context, spec, audit) };
       // `streams` may be undefined. The reader then accepts a workflow too, whose waits a token may answer.
@@ -93,7 +93,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     run: async (context: BrowserContext<unknown, z.infer<typeof signalBody>>) => {
       const { state, claims, params, body, signal } = context;
       const { name = '' } = params;
-      if (!claims.signals.includes(name)) throw notAllowed(`send the signal "${excerpt(name)}"`);
+      if (!claims.signals.includes(name)) throw tokenCannot(`send the signal "${excerpt(name)}"`);
       const { task } = await openTask(context, 'task_unknown');
       rejectMask(body.payload);
       const { id, wait, requestId } = body;
@@ -114,7 +114,7 @@ export const BROWSER_ROUTES: readonly BrowserRoute[] = [
     response: changed,
     run: async (context: BrowserContext<unknown, z.infer<typeof cancelBody>>) => {
       const { state, claims, body, signal } = context;
-      if (!claims.cancel) throw notAllowed('cancel its task');
+      if (!claims.cancel) throw tokenCannot('cancel its task');
       const { task } = await openTask(context, 'task_unknown');
       const change = {
         state,
@@ -147,7 +147,7 @@ async function openTask(
     { signal },
   );
   if (spec?.submittedAt !== submittedAt) throw new ReeveError({ code: ifGone, taskId }, `Task ${taskId} is gone.`);
-  if (issuer?.queues?.includes(spec.queue) === false) throw notAllowed('access its task any more');
+  if (issuer?.queues?.includes(spec.queue) === false) throw tokenCannot('access its task any more');
   return { task: (state.reeve.task(taskId) as SubmittedTask).bindTo(submittedAt), spec };
 }
 
@@ -159,24 +159,16 @@ function chooseForToken({ issuer }: BrowserContext<unknown, unknown>, { queue }:
   return async (masked: FollowedEvent, real: FollowedEvent): Promise<FollowedEvent> => {
     if (real.type !== 'chunk') return masked;
     if (issuer === undefined) return real;
-    if (!hasRight(issuer, 'reveal', queue)) throw notAllowed('read the streams of a task with sensitive values');
+    if (!hasRight(issuer, 'reveal', queue)) throw tokenCannot('read the streams of a task with sensitive values');
     await audit();
     return real;
-  };
-}
-
-function auditOnce({ state, caller, claims }: BrowserContext<unknown, unknown>): () => Promise<void> {
-  let auditing: Promise<void> | undefined;
-  return () => {
-    auditing ??= auditReveal({ state, caller, call: 'GET /browser/stream' }, 'task', claims.taskId);
-    return auditing;
   };
 }
 
 /** A browser has no keys, so the console decrypts for it. */
 async function requireKeys({ state, issuer }: BrowserContext<unknown, unknown>, spec: TaskSpec) {
   if (spec.encryptionKeyId === undefined) return undefined;
-  if (issuer !== undefined && !hasRight(issuer, 'reveal', spec.queue)) throw notAllowed('follow an encrypted task');
+  if (issuer !== undefined && !hasRight(issuer, 'reveal', spec.queue)) throw tokenCannot('follow an encrypted task');
   const keys = await findKeys({ state }, spec);
   if (keys !== undefined) return keys;
   const advice = 'Give the console the key, or serve the stream from the application with streamResponse().';
@@ -213,6 +205,6 @@ function formatHolder(holder: TokenHolder): string {
   return by === undefined ? formatIssuer(holder) : `${by.slice(0, CANCEL_REASON_MAX - suffix.length)}${suffix}`;
 }
 
-function notAllowed(action: string): ApiError {
-  return new ApiError({ code: 'not_allowed' }, `This task token cannot ${action}.`);
+function tokenCannot(action: string): ApiError {
+  return notAllowed(`This task token cannot ${action}.`);
 }

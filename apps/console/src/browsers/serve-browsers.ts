@@ -8,12 +8,12 @@ import { ApiError } from '../api/api-error.ts';
 import { toRouteUrl } from '../api/route.ts';
 import { validate } from '../api/schemas/validate.ts';
 import type { Actor } from '../audit/audit.ts';
-import { recallCaller, rememberCaller } from '../audit/request-caller.ts';
+import { recallCaller, rememberCaller } from '../audit/audit.ts';
 import { type Guard, readBearer } from '../auth/guard.ts';
 import type { ConsoleState } from '../console-state.ts';
-import { closeOnRevocation } from '../http/close-on-revocation.ts';
 import type { RequestDrain } from '../http/request-drain.ts';
 import { hasJsonLines } from '../http/request-timeout.ts';
+import { closeOnRevocation } from '../http/streaming.ts';
 import type { BrowserBudget } from './browser-budget.ts';
 import {
   BROWSER_BODY_BYTES_MAX,
@@ -92,9 +92,8 @@ async function serve(
     throw new ApiError({ code: 'unsupported_media_type' }, 'This route accepts only application/json.');
   const { taskId } = holder.claims;
   const isStream = route.contentType === 'text/event-stream';
-  const query = validate(route.query, request.query, Object.keys(route.query.shape));
-  const fields = route.body && 'shape' in route.body ? Object.keys(route.body.shape as object) : [];
-  const body = route.body && validate(route.body, request.body ?? {}, fields);
+  const query = validate(route.query, request.query);
+  const body = route.body && validate(route.body, request.body ?? {});
   const gone = new AbortController();
   if (reply.raw.closed) return undefined;
   reply.raw.once('close', () => gone.abort());

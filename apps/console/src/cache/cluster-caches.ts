@@ -12,8 +12,8 @@ import { PermitStore, readAll } from '@reeve/task-store';
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import { type CountsRecord, decodeCounts, type TaskId } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
-import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
-import { parseAddresses, queryMember } from '../ensemble/query-member.ts';
+import type { EnsembleView } from '../ensemble/ensemble-view.ts';
+import { queryEnsemble } from '../ensemble/query-member.ts';
 import { readServices, readZooKeeperProblems, type ServiceState } from '../problems/read-services.ts';
 import type { ZooKeeperProblem } from '../problems/zookeeper-problems.ts';
 import { CachedValue } from './cached-value.ts';
@@ -124,7 +124,7 @@ function createEnsembleCache({ connect = '', tls }: Pick<ConnectOptions, 'connec
     keepWarm: true,
     ageMsMax: AGE_MS_MAX.coordinators,
     read: async () => {
-      const view = ensembleView(await Promise.all(parseAddresses(connect).map((address) => queryMember(address, tls))));
+      const view = await queryEnsemble(connect, tls);
       since = view.status === 'whole' ? undefined : (since ?? Date.now());
       return { ...view, ...(since !== undefined && { since }) };
     },

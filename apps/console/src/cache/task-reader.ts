@@ -36,21 +36,13 @@ export function restMsAfter(tookMs: number): number {
 
 /** Reads the tasks that the index lacks, newest first. It fills up each batch with entries that may be stale. */
 export class TaskReader {
-  readonly #reeve: Reeve;
-  readonly #index: TaskIndex;
-  readonly #sensitive: DeclaredPaths;
-  readonly #logger: Logger;
-  readonly #onAllRead: () => void;
+  readonly #options: ReaderOptions;
   /** The pending calls of `flush`, oldest first. */
   readonly #flushes: (() => void)[] = [];
   #wake = deferred();
 
-  constructor({ reeve, index, sensitive, logger, onAllRead }: ReaderOptions) {
-    this.#reeve = reeve;
-    this.#index = index;
-    this.#sensitive = sensitive;
-    this.#logger = logger;
-    this.#onAllRead = onAllRead;
+  constructor(options: ReaderOptions) {
+    this.#options = options;
   }
 
   /** Signals that there may be unread tasks. */
@@ -76,7 +68,10 @@ export class TaskReader {
         failures = 1;
       } catch (error) {
         if (signal.aborted) return;
-        this.#logger.warn({ event: 'console_read_failed', reason: messageOf(error) }, 'cannot read tasks; retrying');
+        this.#options.logger.warn(
+          { event: 'console_read_failed', reason: messageOf(error) },
+          'cannot read tasks; retrying',
+        );
         await sleep(backoffMs(backoff, failures, Math.random), { signal }).catch(() => {});
         failures += 1;
         this.wake();
@@ -85,16 +80,17 @@ export class TaskReader {
   }
 
   async #readAll(signal: AbortSignal): Promise<void> {
+    const { index, onAllRead } = this.#options;
     for (;;) {
-      if (this.#index.unreadTasks === 0) this.#onAllRead();
-      const room = BATCH_SIZE - this.#index.unreadTasks;
-      const isFull = this.#index.recheck(room) >= room;
-      const [flushes, unread] = [this.#flushes.length, this.#index.takeUnread(BATCH_SIZE)];
+      if (index.unreadTasks === 0) onAllRead();
+      const room = BATCH_SIZE - index.unreadTasks;
+      const isFull = index.recheck(room) >= room;
+      const [flushes, unread] = [this.#flushes.length, index.takeUnread(BATCH_SIZE)];
       const startedAt = performance.now();
       try {
         if (unread.length > 0) await this.#read(unread, signal);
       } catch (error) {
-        this.#index.putBack(unread);
+        index.putBack(unread);
         throw error;
       }
       // Under load there are always new tasks, but a batch with room to spare has taken all earlier ones.
@@ -105,10 +101,10 @@ export class TaskReader {
   }
 
   async #read(unread: readonly UnreadTask[], signal: AbortSignal): Promise<void> {
-    const { connection, layout } = getSession(this.#reeve);
-    const index = this.#index;
+    const { reeve, index, sensitive } = this.#options;
+    const { connection, layout } = getSession(reeve);
     // Wait for the sensitive paths, so that no payload enters the index unmasked.
-    await this.#sensitive.current();
+    await sensitive.current();
     for (let at = 0; at < unread.length;) {
       const readNext = async (client: Coordination, request: RequestOptions) => {
         const some = unread.slice(at, at + countTasksPerRead(client, layout.tasks, layout.statuses));

@@ -1,7 +1,7 @@
 import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { sleep } from '@reeve/base/timers';
-import type { WatchedEvent } from '@reeve/client';
+import type { Coordination, RequestOptions, WatchedEvent } from '@reeve/client';
 import type { Reeve, TaskChange, TaskId } from '@reeve/sdk';
 import {
   type Bucket,
@@ -173,10 +173,7 @@ export class TaskWatcher {
     }
   }
 
-  async #readNames(
-    client: Parameters<typeof scanAssignments>[0],
-    request: Parameters<typeof scanAssignments>[1]['request'],
-  ): Promise<void> {
+  async #readNames(client: Coordination, request: RequestOptions): Promise<void> {
     const { index, reeve } = this.#options;
     const { layout } = getSession(reeve);
     const { changed, retried } = this.#versions.catchUp(await readBucketStats(client, { layout, request }));

@@ -1,4 +1,5 @@
 import { type Backoff, backoffMs, deferred, type Logger, messageOf } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { type ChildrenEvent, ChildrenMirror } from '@reeve/recipes';
@@ -75,8 +76,7 @@ export class WorkerWatcher {
     const path = getSession(this.#options.reeve).layout.workers;
     const mirror = new ChildrenMirror(client, { path, data: 'kept' });
     const ended = deferred();
-    const stop = () => ended.resolve();
-    signal.addEventListener('abort', stop, { once: true });
+    const unsubscribe = onAbort(signal, ended.resolve);
     let isKnown = false;
     mirror.events.subscribe((event) => {
       if (event.kind === 'lost') ended.reject(event.cause);
@@ -91,7 +91,7 @@ export class WorkerWatcher {
       mirror.start().catch(() => undefined);
       await ended.promise;
     } finally {
-      signal.removeEventListener('abort', stop);
+      unsubscribe();
       await mirror.stop();
     }
   }

@@ -1,3 +1,4 @@
+import { tryParseJson } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client/tls';
 import { z } from 'zod';
@@ -55,9 +56,5 @@ export async function compareReplicas(
 
 /** A member without a leader answers with a sentence instead. */
 function parseAnswer(text: string | undefined): z.infer<typeof answerSchema> | undefined {
-  try {
-    return answerSchema.parse(JSON.parse(text ?? ''));
-  } catch {
-    return undefined;
-  }
+  return answerSchema.safeParse(tryParseJson(Buffer.from(text ?? ''))).data;
 }

@@ -9,10 +9,6 @@ export function toCertificatesFolder(root: string): string {
   return `${root}/console-certificates`;
 }
 
-export function encodeCertificates(certificates: readonly HeldCertificate[]): Buffer {
-  return Buffer.from(JSON.stringify({ v: 1, certificates }));
-}
-
 /** Reads the expiring certificates of all consoles of a namespace. */
 export async function readConsoleCertificates(
   client: Coordination,

@@ -21,14 +21,10 @@ export interface CertificateProblem {
 /** Describes each certificate that expires soon, earliest first. One that several processes use is listed once. */
 export function listCertificateProblems(sources: CertificateSources, now: number): readonly CertificateProblem[] {
   const expiring = listHeld(sources).filter((held) => isExpiring(held, now));
-  const places = new Map<string, { readonly first: HeldCertificate; readonly names: Set<string> }>();
-  for (const held of expiring.toSorted((a, b) => a.expiresAt - b.expiresAt)) {
-    const key = `${held.expiresAt} ${held.subject}`;
-    const known = places.get(key) ?? { first: held, names: new Set() };
-    places.set(key, known);
-    known.names.add(`${held.holder}, ${held.source}`);
-  }
-  return Array.from(places.values(), ({ first: { subject, expiresAt }, names }) => {
+  const earliestFirst = expiring.toSorted((a, b) => a.expiresAt - b.expiresAt);
+  return Array.from(Map.groupBy(earliestFirst, (held) => `${held.expiresAt} ${held.subject}`).values(), (uses) => {
+    const { subject, expiresAt } = uses[0] as HeldCertificate;
+    const names = new Set(uses.map(({ holder, source }) => `${holder}, ${source}`));
     const hasExpired = now >= expiresAt;
     const time = `${new Date(expiresAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
     const message = `Certificate ${subject} ${hasExpired ? 'expired' : 'expires'} at ${time} (${[...names].join('; ')})`;

@@ -73,40 +73,39 @@ export interface MemberView {
 const EPOCH_SIZE = 2 ** 32;
 
 /** Parses the responses to `srvr` and `mntr`. Either may be missing or disallowed. */
-export function memberView(address: string, srvr: string | undefined, mntr: string | undefined): MemberView {
-  const role = /^Mode: (.+)$/m.exec(srvr ?? '')?.[1];
-  const zxid = parseNumber(/^Zxid: (0x[0-9a-f]+)$/m.exec(srvr ?? '')?.[1]);
-  const figures = parseMntr(mntr ?? '');
+export function memberView(address: string, answer: string | undefined, mntr = ''): MemberView {
+  const srvr = answer ?? '';
+  const find = (pattern: RegExp) => pattern.exec(srvr)?.[1];
+  const role = find(/^Mode: (.+)$/m);
+  const zxid = parseNumber(find(/^Zxid: (0x[0-9a-f]+)$/m));
+  const mismatch = find(/^Mismatch: (.+)$/m);
+  const members = find(/^Members: (.+)$/m);
+  const figures = new Map([...mntr.matchAll(/^(\w+)\t(.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
   return {
     address,
-    state: toState(srvr, role),
+    state: toState(answer, role),
     role,
     id: parseNumber(figures.get('reeve_coordinator_member_id')),
     epoch: parseNumber(figures.get('reeve_coordinator_epoch')) ?? (zxid && Math.floor(zxid / EPOCH_SIZE)),
     zxid,
-    outstanding: parseNumber(/^Outstanding: (\d+)$/m.exec(srvr ?? '')?.[1]),
-    znodes: parseNumber(/^Node count: (\d+)$/m.exec(srvr ?? '')?.[1]),
+    outstanding: parseNumber(find(/^Outstanding: (\d+)$/m)),
+    znodes: parseNumber(find(/^Node count: (\d+)$/m)),
     dataBytes: parseNumber(figures.get('zk_approximate_data_size')),
     clusterId: figures.get('reeve_coordinator_cluster_id') || undefined,
-    obstacle: parseObstacle(srvr ?? ''),
+    obstacle: parseObstacle(srvr),
     leading: role === 'leader' ? parseLeader(figures) : undefined,
-    ...parsePressure(srvr ?? ''),
-    ...parseMismatch(srvr ?? ''),
-    ...parseCertificates(srvr ?? ''),
-    ...parseMembership(srvr ?? ''),
-    ...(/^Comparisons: /m.test(srvr ?? '') && { canCompare: true }),
-    ...(/^Synchronizing: /m.test(srvr ?? '') && { isSynchronizing: true }),
+    ...parsePressure(srvr),
+    ...(mismatch !== undefined && { mismatch }),
+    ...parseCertificates(srvr),
+    ...(members !== undefined && { membership: parseMembership(members) }),
+    ...(/^Comparisons: /m.test(srvr) && { canCompare: true }),
+    ...(/^Synchronizing: /m.test(srvr) && { isSynchronizing: true }),
   };
 }
 
 function parsePressure(srvr: string): Pick<MemberView, 'pressure'> {
   const [, resource, level, detail = ''] = /^Pressure: (\w+) (warning|critical): (.*)$/m.exec(srvr) ?? [];
   return resource === undefined ? {} : { pressure: { resource, level: level as Shortage['level'], detail } };
-}
-
-function parseMismatch(srvr: string): Pick<MemberView, 'mismatch'> {
-  const mismatch = /^Mismatch: (.+)$/m.exec(srvr)?.[1];
-  return mismatch === undefined ? {} : { mismatch };
 }
 
 function parseCertificates(srvr: string): Pick<MemberView, 'certificates'> {
@@ -116,19 +115,14 @@ function parseCertificates(srvr: string): Pick<MemberView, 'certificates'> {
   return certificates.length === 0 ? {} : { certificates };
 }
 
-function parseMembership(srvr: string): Pick<MemberView, 'membership'> {
-  const line = /^Members: (.+)$/m.exec(srvr)?.[1]?.toLowerCase();
-  if (line === undefined) return {};
-  const places = line.matchAll(/(\*?)(\d+)=(\[[^\]]+\]|[^: ]+)[^; ]*(?:;(?:(\S+):)?(\d+))?/g);
-  const membership = Array.from(places, ([, own, id, host = '', clientHost = host, port]) => {
-    return {
-      id: Number(id),
-      hosts: [...new Set([host, clientHost])],
-      clientPort: parseNumber(port),
-      isOwn: own === '*',
-    };
-  });
-  return { membership };
+function parseMembership(line: string): readonly MemberPlace[] {
+  const places = line.toLowerCase().matchAll(/(\*?)(\d+)=(\[[^\]]+\]|[^: ]+)[^; ]*(?:;(?:(\S+):)?(\d+))?/g);
+  return Array.from(places, ([, own, id, host = '', clientHost = host, port]) => ({
+    id: Number(id),
+    hosts: [...new Set([host, clientHost])],
+    clientPort: parseNumber(port),
+    isOwn: own === '*',
+  }));
 }
 
 function toState(srvr: string | undefined, role: string | undefined): MemberView['state'] {
@@ -139,10 +133,6 @@ function toState(srvr: string | undefined, role: string | undefined): MemberView
 function parseObstacle(srvr: string): MemberView['obstacle'] {
   const [, code, message] = /^Blocked: (\w+): (.+)$/m.exec(srvr) ?? [];
   return code === undefined || message === undefined ? undefined : { code, message };
-}
-
-function parseMntr(mntr: string): ReadonlyMap<string, string> {
-  return new Map([...mntr.matchAll(/^(\w+)\t(.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
 }
 
 function parseLeader(figures: ReadonlyMap<string, string>): LeaderView | undefined {

@@ -2,15 +2,14 @@ import { setMaxListeners } from 'node:events';
 import { invariant, type Logger, messageOf } from '@reeve/base';
 import { PAUSABLE_BYTES_MAX } from '@reeve/tasks';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { ApiError, findOutageTexts, findRetryAfter, toProblemDetails } from '../api/api-error.ts';
+import { ApiError, findOutageTexts, findRetryAfter, invalidArgument, toProblemDetails } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { parseFreshness } from '../api/freshness.ts';
 import { replayChange } from '../api/idempotency/replay-change.ts';
 import { openApi } from '../api/openapi.ts';
 import { parseJsonBody } from '../api/request-text.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse, toRouteUrl } from '../api/route.ts';
-import { ROUTES } from '../api/routes/index.ts';
-import { isPublicRoute } from '../api/routes/public-routes.ts';
+import { isPublicRoute, ROUTES } from '../api/routes/index.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
 import { pickSubmitSchema, submitRequest } from '../api/schemas/task-request.ts';
 import { validate } from '../api/schemas/validate.ts';
@@ -20,8 +19,6 @@ import { BROWSER_LIMITS } from '../browsers/browser-budget.ts';
 import { addBrowserRoutes } from '../browsers/serve-browsers.ts';
 import { isConnected } from '../console-state.ts';
 import { withAllowedMethods } from './allowed-methods.ts';
-import { closeOnRevocation } from './close-on-revocation.ts';
-import { type ConcurrencyLimiter, type KeyedLimiter, RequestSlot } from './concurrency-limiter.ts';
 import { addCors, isBrowserRequest } from './cors.ts';
 import { addEvents } from './events-route.ts';
 import { trustGateway } from './gateway.ts';
@@ -29,11 +26,12 @@ import { addMetrics } from './metrics-route.ts';
 import { addOidc } from './oidc-routes.ts';
 import { addPages } from './page-routes.ts';
 import { RequestDrain } from './request-drain.ts';
-import { STREAMS_AT_ONCE } from './request-limits.ts';
+import type { RouteQuotas } from './request-limits.ts';
+import { RequestSlot, STREAMS_AT_ONCE } from './request-limits.ts';
 import { hasJsonLines, limitRequestTime } from './request-timeout.ts';
 import type { ServerOptions } from './server-options.ts';
 import { addSession } from './session-routes.ts';
-import { receiveLines, sendLines, sendText } from './streaming.ts';
+import { closeOnRevocation, receiveLines, sendLines, sendText } from './streaming.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 const HEAD_MS_MAX = 5_000;
@@ -138,7 +136,7 @@ function toRoutingError({ code }: FastifyError): ApiError {
   const message = isLong
     ? `A path segment is longer than ${PAUSABLE_BYTES_MAX} characters.`
     : 'Invalid URL. Percent-encode special characters as UTF-8.';
-  return new ApiError({ code: 'invalid_argument' }, message);
+  return invalidArgument(message);
 }
 
 /** Accepts only JSON and JSON lines. A browser cannot send either across origins without a preflight, which prevents CSRF. */
@@ -160,9 +158,7 @@ function addBodyParsers(app: FastifyInstance): void {
   app.addContentTypeParser('application/x-ndjson', (_request, payload, done) => done(null, payload));
 }
 
-interface RouteOptions extends ServerOptions {
-  readonly working: KeyedLimiter;
-  readonly waiting: ConcurrencyLimiter;
+interface RouteOptions extends ServerOptions, RouteQuotas {
   readonly drain: RequestDrain;
 }
 
@@ -177,17 +173,18 @@ function addRoute(
   { state, guard, working, waiting, drain, logger }: RouteOptions,
 ): void {
   const admitted = new WeakMap<FastifyRequest, Admitted>();
+  const admit = (request: FastifyRequest) => guard.admit(request, route.may, Date.now());
   app.route({
     method: route.method,
     url: toRouteUrl(route),
     bodyLimit: route.bodyBytesMax ?? BODY_BYTES_MAX,
     config: { parseBody: route.parseBody },
     onRequest: async (request, reply) => {
-      const caller = await guard.admit(request, route.may, Date.now());
+      const caller = await admit(request);
       if (route.enforcesQueues !== true) requireAllQueues(caller);
-      const slot = new RequestSlot(working.of(caller.id), waiting);
+      const slot = new RequestSlot({ working, waiting }, caller.id);
       admitted.set(request, { caller, slot });
-      closeOnRevocation(reply, () => guard.admit(request, route.may, Date.now()));
+      closeOnRevocation(reply, () => admit(request));
       // The client may have disconnected during authentication.
       if (reply.raw.closed) slot.end();
       else reply.raw.once('close', () => slot.end());
@@ -195,7 +192,7 @@ function addRoute(
     handler: async (request, reply) => {
       const isLines = hasJsonLines(request);
       const { caller, slot } = admitted.get(request) as Admitted;
-      const whileWaiting: RequestContext<unknown, unknown>['whileWaiting'] = (wait) =>
+      const whileWaiting: RequestContext['whileWaiting'] = (wait) =>
         slot.whileWaiting(() => wait(drain.stopSignal(reply.raw)));
       const context = {
         ...buildContext({ request, reply }),
@@ -204,7 +201,7 @@ function addRoute(
         operationId: route.operationId,
         call: `${route.method} ${route.path}`,
         whileWaiting,
-        authenticate: () => guard.admit(request, route.may, Date.now()),
+        authenticate: () => admit(request),
       };
       if (isLines && route.lines === undefined)
         throw new ApiError({ code: 'unsupported_media_type' }, 'This route accepts only application/json.');
@@ -212,7 +209,7 @@ function addRoute(
         const lines = { ...context, query: {}, body: undefined };
         return sendLines(reply, route.lines(await receiveLines(request), lines), logger);
       }
-      const query = validate(route.query, withTags(request.query), Object.keys(route.query.shape));
+      const query = validate(route.query, withTags(request.query));
       const whole = { ...context, query, body: parseBody(route, request.body) } as RequestContext<never, never>;
       const start = (given: typeof whole) => replayChange(route, given, () => auditRequest(route, given));
       const name = route.detachAs?.(whole);
@@ -248,9 +245,7 @@ function buildContext({ request, reply }: { readonly request: FastifyRequest; re
 function parseBody({ body }: ApiRoute, given: unknown = {}): unknown {
   if (body === undefined) return undefined;
   // Validate against one alternative of the union, so that the error names a field.
-  const schema = body === submitRequest ? pickSubmitSchema(given) : body;
-  const names = 'shape' in schema ? Object.keys(schema.shape as object) : [];
-  return validate<unknown>(schema, given, names);
+  return validate<unknown>(body === submitRequest ? pickSubmitSchema(given) : body, given);
 }
 
 function sendProblem(reply: FastifyReply, error: unknown, logger: Logger): FastifyReply {

@@ -7,8 +7,7 @@ import { redactChange } from '../auth/redaction.ts';
 import { type WorkerEvent, WorkerWatcher } from '../cache/worker-watcher.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { diffOverviews } from '../overview/overview-changes.ts';
-import { maskChange } from '../sensitive/mask-change.ts';
-import { isKnownPlain } from '../sensitive/open-masker.ts';
+import { isKnownPlain, maskChange } from '../sensitive/open-masker.ts';
 
 /** Overview changes are batched for this long. */
 const TICK_MS = 500;

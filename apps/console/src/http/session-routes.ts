@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { ApiError } from '../api/api-error.ts';
 import type { SignInMethods } from '../api/schemas/responses.ts';
 import { validate } from '../api/schemas/validate.ts';
-import { rememberCaller } from '../audit/request-caller.ts';
+import { rememberCaller } from '../audit/audit.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
 import { listRights } from '../auth/rights.ts';
 import type { ServerOptions } from './server-options.ts';
@@ -22,7 +22,7 @@ export function addSession(app: FastifyInstance, { guard, users, oidc, proxyLogi
     user: user && users?.describe(user),
   });
   app.post('/api/v1/session', async (request, reply) => {
-    const { key } = validate(body, request.body, ['key']);
+    const { key } = validate(body, request.body);
     const { caller, cookie } = await (key === undefined
       ? guard.enterThroughProxy(request, Date.now())
       : guard.enter(request, key, Date.now()));

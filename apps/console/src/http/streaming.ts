@@ -1,7 +1,8 @@
 import { Readable } from 'node:stream';
 import { type Logger, messageOf } from '@reeve/base';
+import { setInterval } from '@reeve/base/timers';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { toProblemDetails } from '../api/api-error.ts';
+import { ApiError, toProblemDetails } from '../api/api-error.ts';
 import type { TextResponse } from '../api/route.ts';
 
 /** Without it, nginx holds a response back until a buffer is full. */
@@ -43,4 +44,17 @@ async function* serializeLines(values: AsyncIterable<object>, logger: Logger): A
       logger.error({ event: 'console_request_failed', reason: messageOf(error) }, 'streaming response failed');
     yield `${JSON.stringify({ problem })}\n`;
   }
+}
+
+const RECHECK_MS = 1_000;
+
+/** Closes a long response, such as a followed log or an event stream, when its key expires or is revoked. */
+export function closeOnRevocation({ raw }: Pick<FastifyReply, 'raw'>, admit: () => Promise<unknown>): void {
+  if (raw.closed) return;
+  const recheck = () =>
+    admit().catch((error: unknown) => {
+      if (error instanceof ApiError) raw.destroy();
+    });
+  const timer = setInterval(() => void recheck(), RECHECK_MS);
+  raw.once('close', () => clearInterval(timer));
 }

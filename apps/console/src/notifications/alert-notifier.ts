@@ -5,6 +5,8 @@ import { newTaskId, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { buildNoticeTask, type NoticeEvent, newTaskParts } from '@reeve/tasks';
 import type { Overview, Problem } from '../api/schemas/responses.ts';
+import type { WithStore } from '../bind-store.ts';
+import { bindStore } from '../bind-store.ts';
 import type { CachedValue } from '../cache/cached-value.ts';
 import { deliver, type Message, type Sender } from './deliver.ts';
 import { NotifyStore, type NotifyTarget } from './notify-store.ts';
@@ -30,6 +32,7 @@ export interface AlertNotifierOptions {
  */
 export class AlertNotifier {
   readonly #options: AlertNotifierOptions;
+  readonly #withStore: WithStore<NotifyStore>;
   readonly #stopping = new AbortController();
   readonly #timer: NodeJS.Timeout;
   #isBusy = false;
@@ -42,6 +45,7 @@ export class AlertNotifier {
 
   constructor(options: AlertNotifierOptions) {
     this.#options = options;
+    this.#withStore = bindStore(options.reeve, NotifyStore, { timeoutMs: READ_MS_MAX });
     this.#timer = setInterval(() => void this.#check(), POLL_MS);
   }
 
@@ -147,10 +151,5 @@ export class AlertNotifier {
   #logFailure(facts: object): void {
     if (this.#stopping.signal.aborted) return;
     this.#options.logger.warn({ event: 'problems_not_told', ...facts }, 'cannot send a problem notification');
-  }
-
-  #withStore<T>(work: (store: NotifyStore) => Promise<T>): Promise<T> {
-    const { connection, layout } = getSession(this.#options.reeve);
-    return connection.run((client) => work(new NotifyStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }

@@ -63,7 +63,9 @@ export async function deliver(
       { code: 'not_taken', status: TOO_MANY_REQUESTS },
       `${url.host} has asked for a pause with Retry-After`,
     );
-  const addresses = await resolveAllowed(sender.guard, url);
+  const addresses = await sender.guard.resolveAllowed(url).catch((error: unknown) => {
+    throw error instanceof AddressRefusedError ? new DoNotRetry(error.message) : error;
+  });
   const body = JSON.stringify({ ...event, ...(event.text !== undefined && { text: escapeChatText(event.text) }) });
   const timestamp = Math.floor(Date.now() / 1_000);
   const headers = signedHeaders({ id, timestamp, body }, listWebhookSecrets(await sender.keys(), to, Date.now()));
@@ -79,15 +81,6 @@ export async function deliver(
     { code: 'not_taken', status },
     isRedirect ? `${message}: redirects are not followed` : message,
   );
-}
-
-async function resolveAllowed(guard: AddressGuard, url: URL) {
-  try {
-    return await guard.resolveAllowed(url);
-  } catch (error) {
-    if (error instanceof AddressRefusedError) throw new DoNotRetry(error.message);
-    throw error;
-  }
 }
 
 interface Post {

@@ -1,6 +1,7 @@
 import type { Logger } from '@reeve/base';
 import type { Reeve } from '@reeve/sdk';
-import { getSession, WebhookKeyStore, type WebhookKeys } from '@reeve/sdk/following';
+import { WebhookKeyStore, type WebhookKeys } from '@reeve/sdk/following';
+import { bindStore } from '../bind-store.ts';
 import { CachedValue } from '../cache/cached-value.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { maskNotice } from '../sensitive/mask-notice.ts';
@@ -41,8 +42,7 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
 }
 
 function cacheKeys(reeve: Reeve): Sender['keys'] {
-  const { connection, layout } = getSession(reeve);
-  const read = () => connection.run((client) => new WebhookKeyStore(client, layout.root).read());
+  const read = () => bindStore(reeve, WebhookKeyStore)((store) => store.read());
   const cache = new CachedValue<WebhookKeys>({ ageMsMax: SECRET_MS_MAX, read });
   return async () => (await cache.get()).value;
 }

@@ -1,7 +1,8 @@
-import { codeOf } from '@reeve/base';
+import { fallBackOn, ignoreCodes } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import * as z from 'zod';
+import { encodeRecord } from '../records.ts';
 
 /** A webhook that receives problem notifications. */
 export interface NotifyTarget {
@@ -10,21 +11,6 @@ export interface NotifyTarget {
   readonly when: 'problems';
   readonly createdAt: number;
   readonly createdBy?: string;
-}
-
-/** A problem that was reported and has not been reported as resolved. */
-export interface ReportedProblem {
-  readonly key: string;
-  readonly code: string;
-  readonly message: string;
-  readonly since?: number;
-}
-
-/** The problems last reported to the targets. */
-export interface ReportedProblems {
-  /** Time of the last notification, in milliseconds since the epoch. */
-  readonly at: number;
-  readonly problems: readonly ReportedProblem[];
 }
 
 export const TARGET_NAME_RULE = '1 to 64 letters, digits, ".", "_" and "-"';
@@ -37,10 +23,13 @@ const target = z.object({
   createdAt: time,
   createdBy: z.string().exactOptional(),
 });
-const reported = z.object({
-  at: time,
-  problems: z.array(z.object({ key: z.string(), code: z.string(), message: z.string(), since: time.exactOptional() })),
-});
+/** A problem that was reported and has not been reported as resolved. */
+const reportedProblem = z.object({ key: z.string(), code: z.string(), message: z.string(), since: time.optional() });
+export type ReportedProblem = z.infer<typeof reportedProblem>;
+
+/** The problems last reported to the targets, and the time of that notification. */
+const reported = z.object({ at: time, problems: z.array(reportedProblem).readonly() });
+export type ReportedProblems = z.infer<typeof reported>;
 
 export function isTargetName(text: string): boolean {
   return NAME.test(text);
@@ -57,7 +46,7 @@ export class NotifyStore {
   }
 
   async targets(): Promise<readonly NotifyTarget[]> {
-    const folder = await orUndefined(this.#client.getChildren(`${this.#folder}/targets`));
+    const folder = await this.#client.getChildren(`${this.#folder}/targets`).catch(ignoreCodes('no_node'));
     const names = (folder ?? []).toSorted();
     const all = await Promise.all(names.map((name) => this.#read(`targets/${name}`, target)));
     return all.flatMap((one, at) => (one === undefined ? [] : [{ name: names[at] as string, ...one.value }]));
@@ -66,18 +55,12 @@ export class NotifyStore {
   /** Adds or replaces a target. */
   async put({ name, ...record }: NotifyTarget): Promise<void> {
     if (await this.#create(`targets/${name}`, record)) return;
-    await this.#client.setData(`${this.#folder}/targets/${name}`, encode(record));
+    await this.#client.setData(`${this.#folder}/targets/${name}`, encodeRecord(record));
   }
 
   /** Returns whether the target existed. */
-  async remove(name: string): Promise<boolean> {
-    try {
-      await this.#client.delete(`${this.#folder}/targets/${name}`);
-      return true;
-    } catch (error) {
-      if (codeOf(error) === 'no_node') return false;
-      throw error;
-    }
+  remove(name: string): Promise<boolean> {
+    return this.#client.delete(`${this.#folder}/targets/${name}`).then(() => true, fallBackOn('no_node', false));
   }
 
   /** Returns the reported problems and their znode version, creating the record on first use. */
@@ -89,52 +72,24 @@ export class NotifyStore {
     }
   }
 
-  /**
-   * Writes the reported problems and the notification tasks in one transaction. Refused if another console was first.
-   */
-  async recordReported(
-    next: ReportedProblems,
-    version: number,
-    parts: readonly TransactionPart[],
-  ): Promise<'written' | 'refused'> {
-    try {
-      const record = { op: 'setData', path: `${this.#folder}/told`, data: encode(next), version } as const;
-      await this.#client.multi([record, ...parts]);
-      return 'written';
-    } catch (error) {
-      if (codeOf(error) === 'bad_version') return 'refused';
-      throw error;
-    }
+  /** Writes the reported problems and the notification tasks in one transaction, unless another console was first. */
+  async recordReported(next: ReportedProblems, version: number, parts: readonly TransactionPart[]): Promise<void> {
+    const record = { op: 'setData', path: `${this.#folder}/told`, data: encodeRecord(next), version } as const;
+    await this.#client.multi([record, ...parts]).catch(ignoreCodes('bad_version'));
   }
 
   async #read<T>(name: string, schema: z.ZodType<T>) {
-    const znode = await orUndefined(this.#client.getData(`${this.#folder}/${name}`));
+    const znode = await this.#client.getData(`${this.#folder}/${name}`).catch(ignoreCodes('no_node'));
     if (znode === undefined) return undefined;
     return { value: schema.parse(JSON.parse(Buffer.from(znode.data ?? []).toString())), version: znode.stat.version };
   }
 
   /** Returns whether the znode was created. */
-  async #create(name: string, record: object): Promise<boolean> {
-    try {
-      await createUnder(this.#client, `${this.#folder}/${name}`, { data: encode(record), mode: 'persistent' });
-      return true;
-    } catch (error) {
-      if (codeOf(error) === 'node_exists') return false;
-      throw error;
-    }
+  #create(name: string, record: object): Promise<boolean> {
+    const options = { data: encodeRecord(record), mode: 'persistent' } as const;
+    return createUnder(this.#client, `${this.#folder}/${name}`, options).then(
+      () => true,
+      fallBackOn('node_exists', false),
+    );
   }
-}
-
-/** Maps a missing znode to `undefined`. Access errors must still propagate. */
-async function orUndefined<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (codeOf(error) !== 'no_node') throw error;
-    return undefined;
-  }
-}
-
-function encode(record: object): Buffer {
-  return Buffer.from(JSON.stringify({ v: 1, ...record }));
 }

@@ -29,7 +29,7 @@ export function buildNotification(
   if (began.length + ended.length === 0 || now - before.at < INTERVAL_MS_MIN) return undefined;
   return {
     event: buildProblemEvent({ began, ended, open: problems.length }, now),
-    reported: { at: now, problems: problems.map(toReported) },
+    reported: { at: now, problems: problems.map((one) => ({ key: one.key, ...toSummary(one) })) },
   };
 }
 
@@ -42,19 +42,17 @@ export interface Change {
 
 export function buildProblemEvent({ began, ended, open }: Change, now: number): NoticeEvent {
   const data = {
-    began: began.slice(0, PROBLEMS_MAX).map(({ code, severity, message, since, advice }) => {
-      return { code, severity, message, ...(since !== undefined && { since }), ...(advice && { advice }) };
-    }),
-    ended: ended.slice(0, PROBLEMS_MAX).map(({ code, message, since }) => {
-      return { code, message, ...(since !== undefined && { since }) };
-    }),
+    began: began
+      .slice(0, PROBLEMS_MAX)
+      .map((one) => ({ ...toSummary(one), severity: one.severity, ...(one.advice && { advice: one.advice }) })),
+    ended: ended.slice(0, PROBLEMS_MAX).map(toSummary),
     open,
   };
   return { type: 'problems.changed', timestamp: new Date(now).toISOString(), text: formatText(began, ended), data };
 }
 
-function toReported({ key, code, message, since }: Problem): ReportedProblem {
-  return { key, code, message, ...(since !== undefined && { since }) };
+function toSummary({ code, message, since }: Change['ended'][number]) {
+  return { code, message, ...(since !== undefined && { since }) };
 }
 
 function formatText(began: Change['began'], ended: Change['ended']): string {

@@ -3,5 +3,4 @@
 export type { PersonReport } from '../api/schemas/responses.ts';
 export { hasName } from '../auth/users/person.ts';
 export { SIGN_OUT_MS } from '../auth/users/user-directory.ts';
-export { People } from './people.ts';
-export { isAccessShared } from './shared-access.ts';
+export { isAccessShared, People } from './people.ts';

@@ -1,5 +1,7 @@
+import { AccessStore } from '@reeve/access';
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
+import { OWNER_USER, type RequestOptions } from '@reeve/client';
 import { ReeveError } from '@reeve/sdk';
 import { Layout } from '@reeve/tasks';
 import type { PersonReport, PersonSummary } from '../api/schemas/responses.ts';
@@ -145,4 +147,12 @@ export class People {
 function expandName(name: string, seen: readonly SeenUser[]): Person {
   const users = seen.filter(({ aliases }) => hasName(aliases, [name]));
   return [...new Set([name, ...users.flatMap((user) => [user.name, user.id])])];
+}
+
+/** Whether a client needs no identity of its own for full access: roles are off, or `client` has none itself. */
+export async function isAccessShared(client: Coordination, root: string, options?: RequestOptions): Promise<boolean> {
+  if ((await new AccessStore(client, root).read(options)).state !== 'in effect') return true;
+  const isOwner = (user: string) => user === OWNER_USER || (user.startsWith(`${OWNER_USER}@`) && /:\d+$/.test(user));
+  const identities = (await client.whoAmI?.(options)) ?? [];
+  return identities.every(({ scheme, user }) => scheme === 'ip' || isOwner(user));
 }

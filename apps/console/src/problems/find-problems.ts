@@ -219,17 +219,11 @@ function findScheduleProblems({ schedules = [], now }: ProblemSources): readonly
 /** Reports pauses and drains older than an hour, which may have been forgotten. */
 function findLongPauses({ cluster: { pauses, handlerPauses, workers }, now }: ProblemSources): readonly Finding[] {
   const drains = new Map(workers.flatMap(({ record, drain }) => (drain && record ? [[record.host, drain]] : [])));
+  const listPauses = (noun: string, section: 'queues' | 'handlers', all: typeof pauses) =>
+    [...all].map(([name, hold]) => ({ hold, subject: `${noun} ${name} is paused`, page: toDetailPath(section, name) }));
   const held = [
-    ...[...pauses].map(([name, hold]) => ({
-      hold,
-      subject: `Queue ${name} is paused`,
-      page: toDetailPath('queues', name),
-    })),
-    ...[...handlerPauses].map(([name, hold]) => ({
-      hold,
-      subject: `Handler ${name} is paused`,
-      page: toDetailPath('handlers', name),
-    })),
+    ...listPauses('Queue', 'queues', pauses),
+    ...listPauses('Handler', 'handlers', handlerPauses),
     ...[...drains].map(([host, hold]) => ({ hold, subject: `Host ${host} is drained`, page: '/machines' })),
   ];
   return held.flatMap(({ hold: { since, by, reason }, subject, page }) => {

@@ -1,8 +1,8 @@
+import { formatExactDuration } from '@reeve/base/units';
 import type { WaitingGroup } from '@reeve/sdk/following';
 import type { WaitingReason } from '@reeve/tasks';
 import { STRANDED_CODES } from '@reeve/tasks/stranded';
 import type { Problem } from '../api/schemas/responses.ts';
-import { formatDuration } from '../api/schemas/time-input.ts';
 import { countText, type Finding, type ProblemSources, toDetailPath } from './problem.ts';
 
 const MINUTE_MS = 60_000;
@@ -134,5 +134,5 @@ export function findLateQueues({ waiting, cluster: { lateness }, now }: ProblemS
 /** The text changes at most once a minute, because each change is sent to every viewer. */
 function waitText(waitedMs: number, thresholdMs: number | undefined): string {
   if (thresholdMs === undefined) return `${Math.round(waitedMs / MINUTE_MS)} minutes`;
-  return `more than ${formatDuration(thresholdMs)}, its configured threshold`;
+  return `more than ${formatExactDuration(thresholdMs)}, its configured threshold`;
 }

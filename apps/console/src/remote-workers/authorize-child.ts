@@ -3,22 +3,19 @@ import type { AuthorizeChild } from '@reeve/execution/remote';
 import { ReeveError, type ReeveFacts, type TaskRequest } from '@reeve/sdk';
 import { ApiError, findOutageTexts } from '../api/api-error.ts';
 import type { RequestContext } from '../api/route.ts';
-import { authorizeSubmit, findForeignIds } from '../api/tasks/authorize-submit.ts';
-import { authorizeEmit } from '../api/tasks/emit-event.ts';
-import { foreignTaskError, requireQueueOfTask, requireRight } from '../auth/caller.ts';
+import { authorizeEmit, authorizeTasks } from '../api/tasks/authorize-submit.ts';
+import { requireQueueOfTask, requireRight } from '../auth/caller.ts';
 
 /** A child is submitted with the rights of its worker's API key, not with those of the console. */
-export function toChildAuthorizer({ state, caller }: Pick<RequestContext<unknown, unknown>, 'state' | 'caller'>) {
+export function toChildAuthorizer({ state, caller }: Pick<RequestContext, 'state' | 'caller'>) {
   // Not the request's signal, because the submit may outlast the poll that carried it.
   const context = { state, caller, signal: new AbortController().signal };
   const authorize: AuthorizeChild = async (child) => {
     try {
       requireRight(caller, 'submit');
       if ('emit' in child) await authorizeEmit(context, child.emit);
-      else if ('task' in child) {
-        await authorizeSubmit(context, child.task as TaskRequest);
-        if ((await findForeignIds(context, [child.task as TaskRequest])).size > 0) throw foreignTaskError(caller);
-      } else if (caller.queues !== undefined) {
+      else if ('task' in child) await authorizeTasks(context, [child.task as TaskRequest]);
+      else if (caller.queues !== undefined) {
         // Unlike a submitter, a parent can read the result of the task that it has joined, and cancel it.
         requireQueueOfTask(caller, (await state.reeve.task(child.joined).describe()).spec);
       }

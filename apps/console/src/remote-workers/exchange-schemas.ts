@@ -1,6 +1,6 @@
 import { MISUSE_CODES } from '@reeve/execution/remote';
 import * as z from 'zod';
-import { emitRequest } from '../api/schemas/emit-request.ts';
+import { emitRequest } from '../api/schemas/task-request.ts';
 
 /** The most calls that one attempt may have open. */
 const WAITING_MAX = 10_000;

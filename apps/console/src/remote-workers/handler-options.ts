@@ -4,7 +4,8 @@ import type { HandlerDefaults } from '@reeve/sdk';
 import { buildSpec, toDeclaredOptions } from '@reeve/sdk/requests';
 import { checkSubscriber, pickStartOptions, requireEventName, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { type Declarations, FALLBACK_HANDLER, findPathProblem, RELEASE_LABEL } from '@reeve/tasks';
-import { ApiError } from '../api/api-error.ts';
+import { invalidArgument } from '../api/api-error.ts';
+import { excerpt } from '../api/excerpt.ts';
 import type { Registration } from './turn-schemas.ts';
 
 /**
@@ -16,8 +17,7 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
   const { handlers, durable = {}, labels } = registration;
   const options = new Map(Object.entries(toDefaults(registration)));
   for (const [name, { pinned }] of Object.entries(durable)) {
-    const refuse = (reason: string) =>
-      new ApiError({ code: 'invalid_argument' }, `The durable handler "${name.slice(0, 200)}" ${reason}.`);
+    const refuse = (reason: string) => invalidArgument(`The durable handler "${excerpt(name)}" ${reason}.`);
     if (!handlers.includes(name) || name === FALLBACK_HANDLER) throw refuse('must be listed by its name in "handlers"');
     if (options.get(name)?.defaults?.repeat === 'once') throw refuse('cannot run at most once');
     if (pinned && !labels?.[RELEASE_LABEL])
@@ -26,19 +26,16 @@ export function toRunOptions(registration: Registration): RunOptionsByHandler {
   }
   for (const [name, batch] of Object.entries(registration.batch ?? {})) {
     const own = { ...options.get(name), batch };
-    const unlisted = `The batch handler "${name.slice(0, 200)}" must be listed in "handlers".`;
+    const unlisted = `The batch handler "${excerpt(name)}" must be listed in "handlers".`;
     const problem = handlers.includes(name) ? findBatchProblem(name, own) : unlisted;
-    if (problem !== undefined) throw new ApiError({ code: 'invalid_argument' }, problem);
+    if (problem !== undefined) throw invalidArgument(problem);
     options.set(name, own);
   }
   for (const [name, sensitive] of Object.entries(toDeclarations(registration)))
     options.set(name, { ...options.get(name), sensitive });
   for (const [name, event] of Object.entries(registration.subscribed ?? {})) {
     if (!handlers.includes(name))
-      throw new ApiError(
-        { code: 'invalid_argument' },
-        `The subscriber "${name.slice(0, 200)}" is not listed in "handlers".`,
-      );
+      throw invalidArgument(`The subscriber "${excerpt(name)}" is not listed in "handlers".`);
     checkSubscriber(name, options.get(name) ?? {});
     buildSpec({ ...options.get(name)?.start, handler: name }, 0);
     options.set(name, { ...options.get(name), event: requireEventName(event) });
@@ -53,15 +50,14 @@ export function toDeclarations({ defaults = {} }: Registration): Declarations {
     const problem = findPathProblem(sensitive);
     if (problem === undefined) return sensitive.length === 0 ? [] : [[name, sensitive] as const];
     const { message, advice } = problem;
-    throw new ApiError({ code: 'invalid_argument', advice }, `Handler "${name.slice(0, 200)}": ${message}`);
+    throw invalidArgument(`Handler "${excerpt(name)}": ${message}`, advice);
   });
   return Object.fromEntries(entries);
 }
 
 function toDefaults({ handlers, defaults = {} }: Registration): RunOptionsByHandler {
   const entries = Object.entries(defaults).map(([name, given]) => {
-    const refuse = (reason: string) =>
-      new ApiError({ code: 'invalid_argument' }, `Invalid defaults of the handler "${name.slice(0, 200)}": ${reason}`);
+    const refuse = (reason: string) => invalidArgument(`Invalid defaults of the handler "${excerpt(name)}": ${reason}`);
     if (!handlers.includes(name)) throw refuse('it is not listed in "handlers"');
     try {
       const defaults = toAttemptOptions(given as HandlerDefaults);

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { codeOf, ignoreCodes, PROTOCOL } from '@reeve/base';
 import type { Coordination, SessionKey } from '@reeve/client';
 import type { RunOptionsByHandler, TakenTask } from '@reeve/execution/remote';
+import { ReeveError } from '@reeve/sdk';
 import { seal, unseal } from '@reeve/sdk/following';
 import type { ChildPlacement } from '@reeve/sdk-core/in-handler';
 import type { BlobReference } from '@reeve/tasks';
@@ -107,4 +108,11 @@ export class ValueReferences {
 export function workerGone(reason: string): ApiError {
   const advice = 'Stop its running tasks, and register again with POST /workers.';
   return new ApiError({ code: 'worker_gone', advice }, `The worker is not registered: ${reason}`);
+}
+
+/** The poll was not processed, or only in part. It is safe to repeat. */
+export function interrupted(cause?: unknown): ReeveError {
+  const advice = 'Repeat the request.';
+  const message = 'The worker session was interrupted: another console took it over, or no coordinator is reachable';
+  return new ReeveError({ code: 'unreachable', advice }, message, { cause });
 }

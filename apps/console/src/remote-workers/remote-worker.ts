@@ -1,6 +1,6 @@
 import { deferred, type Logger } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
-import { setTimeout } from '@reeve/base/timers';
+import { onAbort } from '@reeve/base/signals';
 import { type Client, monotonicClock } from '@reeve/client';
 import { type AttemptSpec, completeSettings, WorkerSession, type WorkerSettings } from '@reeve/execution';
 import {
@@ -13,8 +13,8 @@ import {
 } from '@reeve/execution/remote';
 import { BlobWaits, type CompletionResult, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, WorkerRecord } from '@reeve/tasks';
-import { interrupted } from './interrupted.ts';
 import type { Lease, ValueReferences } from './lease.ts';
+import { interrupted } from './lease.ts';
 import { LiveLogs, type ServedLiveLogs } from './live-logs.ts';
 import { dropPlaintext } from './reported-plaintext.ts';
 import { findStoreDeadline } from './store-wait.ts';
@@ -39,6 +39,7 @@ export interface RemoteWorkerOptions {
   readonly taskLogs: ServedLiveLogs | undefined;
   /** The connect string, for error messages. */
   readonly servers: string;
+  /** Called for each attempt whose result was recorded. */
   readonly onAttempt: WorkerSettings['onAttempt'];
   /** This console can no longer serve the worker. Its next poll resumes the session or starts a new one. */
   readonly onClosed: () => void;
@@ -332,10 +333,8 @@ function toFences(tasks: readonly { readonly taskId: string; readonly fence: num
 
 /** Resolves on a change, on the timeout, or when the client disconnects. */
 async function waitForChange(changed: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
-  const over = deferred();
-  const timer = setTimeout(over.resolve, ms);
-  signal.addEventListener('abort', over.resolve as () => void, { once: true });
-  await Promise.race([changed, over.promise]);
-  clearTimeout(timer);
-  signal.removeEventListener('abort', over.resolve as () => void);
+  const left = deferred();
+  const unsubscribe = onAbort(signal, left.resolve);
+  await withTimeout(Promise.race([changed, left.promise]), ms);
+  unsubscribe();
 }

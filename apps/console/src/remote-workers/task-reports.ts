@@ -1,20 +1,22 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codeOf, type Deferred, deferred } from '@reeve/base';
+import { STORED_FORMS } from '@reeve/base/values';
 import { type AttemptSpec, clampFraction, toProgressNote, type WorkerSession } from '@reeve/execution';
 import {
+  checkStreamName,
   type DeliveredTask,
+  encodeStreamValue,
   parseReportedResult,
   type RemotePool,
   toCheckpointRecord,
   toStreamFailure,
 } from '@reeve/execution/remote';
 import { type CompletionResult, toUnavailableError } from '@reeve/task-store';
-import type { AttemptResult, TaskId } from '@reeve/tasks';
-import { interrupted } from './interrupted.ts';
+import type { AttemptResult, StreamFailure, StreamWrite, TaskId } from '@reeve/tasks';
 import type { ValueReferences } from './lease.ts';
+import { interrupted } from './lease.ts';
 import type { LiveLogs } from './live-logs.ts';
-import { findRefusal } from './poll-body.ts';
-import { parseReportedWrites } from './reported-writes.ts';
+import { findRefusal, RefusedValue } from './poll-body.ts';
 import { StoreWait } from './store-wait.ts';
 import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
 import type { StoredValue, WorkerValues } from './worker-values.ts';
@@ -244,4 +246,21 @@ export class TaskReports {
 
 function toRefusal({ at }: DeliveredTask, error: Extract<AttemptResult, { kind: 'failed' }>['error']): AttemptResult {
   return { kind: 'failed', error, retry: 'never', startedAt: at, isItemError: true };
+}
+
+/** Converts the stream writes of a poll. An invalid one fails its own task, and not the poll. */
+function parseReportedWrites({ fence, writes = [] }: ReportedRunning): StreamWrite[] | StreamFailure {
+  // Each poll may reach another console, which continues the same attempt.
+  const parsed: StreamWrite[] = [{ kind: 'begin', owner: `fence ${fence}` }];
+  for (const { serial, stream, value } of writes) {
+    if (value instanceof RefusedValue)
+      return { code: 'stream_invalid', message: value.describe(stream === undefined ? 'state' : 'chunk') };
+    const json =
+      stream === undefined
+        ? encodeStreamValue(value, 'state', STORED_FORMS)
+        : (checkStreamName(stream) ?? encodeStreamValue(value, 'chunk', STORED_FORMS));
+    if (typeof json !== 'string') return json;
+    parsed.push(stream === undefined ? { kind: 'publish', json, serial } : { kind: 'chunk', stream, json, serial });
+  }
+  return parsed;
 }

@@ -1,8 +1,8 @@
 import { describeOtherProtocol, PROTOCOL } from '@reeve/base';
+import { optionSchemas } from '@reeve/sdk-core/options/option-schemas';
 import { BATCH_WAIT_MS_MAX, BUNDLE_SIZE_MAX, hasStrayBlank } from '@reeve/tasks';
 import { isKeyId, KEY_ID_RULE } from '@reeve/tasks/encrypted';
 import * as z from 'zod';
-import { taskOptions } from '../api/schemas/task-request.ts';
 import { exchangeAnswer, exchangeReport } from './exchange-schemas.ts';
 
 const HANDLERS_MAX = 1_000;
@@ -12,7 +12,7 @@ const LABELS = z.record(z.string(), z.string());
 const LEASE_MS = { min: 4_000, max: 40_000, default: 30_000 };
 const WAIT_MS_MAX = 30_000;
 
-const fence = z.int().meta({ description: 'The fencing token received with the task.' });
+const fence = z.int().describe('The fencing token received with the task.');
 const taskId = z.string();
 
 export const registration = z
@@ -23,7 +23,7 @@ export const registration = z
           `the worker is refused, because ${describeOtherProtocol(input)}. A worker of your own sends "protocol": ${PROTOCOL}`,
       })
       .describe('The protocol number that the worker follows.'),
-    name: z.string().optional().meta({ description: 'Prefix of the worker id.' }),
+    name: z.string().optional().describe('Prefix of the worker id.'),
     handlers: z
       .array(
         z
@@ -35,7 +35,7 @@ export const registration = z
       .max(HANDLERS_MAX)
       .describe('Names of the handlers that the worker can run.'),
     defaults: z
-      .record(z.string(), z.strictObject(taskOptions))
+      .record(z.string(), z.strictObject(optionSchemas))
       .optional()
       .describe(
         'Task options by handler. They apply to tasks that were submitted without them. Only a submit can apply `unique`, `debounce`, `shards`, `eachHost` and `notify`, so a task that lacks one fails. `sensitive` applies to all tasks of the handler, from then on.',
@@ -64,12 +64,7 @@ export const registration = z
       .record(z.string(), z.string())
       .optional()
       .describe('The event of each handler that subscribes to one. Requires the right to work in all queues.'),
-    slots: z
-      .int()
-      .min(1)
-      .max(SLOTS_MAX)
-      .optional()
-      .meta({ description: 'Maximum number of concurrent tasks. Default: 4.' }),
+    slots: z.int().min(1).max(SLOTS_MAX).optional().describe('Maximum number of concurrent tasks. Default: 4.'),
     queues: z.array(z.string()).min(1).default(['default']).describe('Queues to take tasks from.'),
     fleet: z.string().optional().describe('Fleet name, for metrics.'),
     labels: LABELS.refine(
@@ -78,11 +73,11 @@ export const registration = z
     )
       .optional()
       .describe('Labels that tasks can require.'),
-    memoryMb: z.int().min(1).optional().meta({ description: 'Memory available to each task, in MiB.' }),
+    memoryMb: z.int().min(1).optional().describe('Memory available to each task, in MiB.'),
     resources: z
       .record(z.string(), z.union([z.number(), z.string()]))
       .optional()
-      .meta({ description: 'Counted resources that its tasks share, such as {"cpu": 16, "memory": "64G"}.' }),
+      .describe('Counted resources that its tasks share, such as {"cpu": 16, "memory": "64G"}.'),
     encryption: z
       .enum(['optional', 'required'])
       .optional()
@@ -94,16 +89,15 @@ export const registration = z
       .min(LEASE_MS.min)
       .max(LEASE_MS.max)
       .default(LEASE_MS.default)
-      .meta({ description: 'Lease duration. Without a poll for this long, the tasks of the worker are reassigned.' }),
+      .describe('Lease duration. Without a poll for this long, the tasks of the worker are reassigned.'),
   })
   .meta({ id: 'WorkerRegistration' });
 export type Registration = z.infer<typeof registration>;
 
-const lease = z.string().meta({ description: 'The lease from the last response that the worker processed.' });
-const leaseMs = z.int().meta({
-  description:
-    'Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.',
-});
+const lease = z.string().describe('The lease from the last response that the worker processed.');
+const leaseMs = z
+  .int()
+  .describe('Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.');
 
 const inlineBytesMax = z.int().describe('Upload a larger result or checkpoint with its own request.');
 
@@ -114,7 +108,7 @@ export const registered = z
 const save = z
   .unknown()
   .optional()
-  .meta({ description: 'Checkpoint for the next attempt. Resend it until a poll that carries it is answered.' });
+  .describe('Checkpoint for the next attempt. Resend it until a poll that carries it is answered.');
 
 const saveReference = z.string().optional().describe('An uploaded checkpoint. Replaces `save`.');
 
@@ -139,8 +133,8 @@ const output = z
 const running = z.strictObject({
   taskId,
   fence,
-  progress: z.number().optional().meta({ description: 'Progress, from 0 to 1.' }),
-  note: z.string().optional().meta({ description: 'Short progress message.' }),
+  progress: z.number().optional().describe('Progress, from 0 to 1.'),
+  note: z.string().optional().describe('Short progress message.'),
   uploading: z
     .literal(true)
     .optional()
@@ -157,7 +151,7 @@ const running = z.strictObject({
 
 const nestedError = z
   .looseObject({ name: z.string().optional(), code: z.string().optional(), message: z.string() })
-  .meta({ description: 'May have its own `cause` and `errors`' });
+  .describe('May have its own `cause` and `errors`');
 
 const finished = z.strictObject({
   taskId,
@@ -169,27 +163,30 @@ const finished = z.strictObject({
       code: z.string().optional(),
       message: z.string(),
       stack: z.string().optional(),
-      cause: nestedError.optional().meta({ description: 'The underlying error' }),
-      errors: z.array(nestedError).optional().meta({ description: 'The members of an error group' }),
+      cause: nestedError.optional().describe('The underlying error'),
+      errors: z.array(nestedError).optional().describe('The members of an error group'),
     })
     .optional()
-    .meta({ description: 'Present if the attempt failed.' }),
-  again: z.enum(['never', 'later']).optional().meta({
-    description: '"never": do not retry the task. "later": run it again without using up a retry; `error` is optional.',
-  }),
-  tryAfterMs: z.int().min(0).optional().meta({ description: 'Delay before the next attempt.' }),
-  retryAfter: z.string().optional().meta({
-    description: 'The delay as the value of a Retry-After header, or a duration such as "30s". Replaces `tryAfterMs`.',
-  }),
-  holdKey: z.string().optional().meta({
-    description: 'A key of the task, or its family. No task with that key starts until the delay is over.',
-  }),
+    .describe('Present if the attempt failed.'),
+  again: z
+    .enum(['never', 'later'])
+    .optional()
+    .describe('"never": do not retry the task. "later": run it again without using up a retry; `error` is optional.'),
+  tryAfterMs: z.int().min(0).optional().describe('Delay before the next attempt.'),
+  retryAfter: z
+    .string()
+    .optional()
+    .describe('The delay as the value of a Retry-After header, or a duration such as "30s". Replaces `tryAfterMs`.'),
+  holdKey: z
+    .string()
+    .optional()
+    .describe('A key of the task, or its family. No task with that key starts until the delay is over.'),
   half: z
     .strictObject({ id: z.string().max(100), size: z.int().min(1) })
     .optional()
     .describe('With "later", splits a bundle: the `size` tasks with this `id` run again together.'),
   itemError: z.literal(true).optional().describe('A batch handler has failed only this task. No breaker counts it.'),
-  returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
+  returned: z.literal(true).optional().describe('The worker did not run the task. Reassign it.'),
   missingKey: z
     .union([z.literal(true), z.string().refine(isKeyId, KEY_ID_RULE)])
     .optional()
@@ -199,27 +196,22 @@ const finished = z.strictObject({
   save,
   saveReference,
   writes,
-  log: z.string().optional().meta({ description: 'Output of the attempt. Only its tail is stored.' }),
+  log: z.string().optional().describe('Output of the attempt. Only its tail is stored.'),
   output: output.describe('The rest of the output. Without it, readers get only the tail from `log`.'),
 });
 
 export const turnRequest = z
   .strictObject({
     lease,
-    free: z.int().min(0).meta({ description: 'Number of free slots.' }),
-    waitMs: z
-      .int()
-      .min(0)
-      .max(WAIT_MS_MAX)
-      .default(0)
-      .meta({ description: 'Long polling: wait up to this long for work.' }),
-    phase: z.literal('draining').optional().meta({ description: 'The worker accepts no new tasks.' }),
+    free: z.int().min(0).describe('Number of free slots.'),
+    waitMs: z.int().min(0).max(WAIT_MS_MAX).default(0).describe('Long polling: wait up to this long for work.'),
+    phase: z.literal('draining').optional().describe('The worker accepts no new tasks.'),
     downloads: z
       .literal(true)
       .optional()
       .describe('Send a reference instead of a payload or checkpoint above `inlineBytesMax`.'),
-    running: z.array(running).default([]).meta({ description: 'All unfinished tasks of the worker.' }),
-    finished: z.array(finished).default([]).meta({ description: 'Tasks that finished since the last answered poll.' }),
+    running: z.array(running).default([]).describe('All unfinished tasks of the worker.'),
+    finished: z.array(finished).default([]).describe('Tasks that finished since the last answered poll.'),
   })
   .meta({ id: 'PollRequest' });
 export type TurnRequest = z.infer<typeof turnRequest>;
@@ -237,9 +229,9 @@ export const turnAnswer = z
         z.object({
           taskId,
           fence,
-          attempt: z.int().meta({ description: 'Attempt number, starting at 1.' }),
+          attempt: z.int().describe('Attempt number, starting at 1.'),
           resumptions: z.int().optional().describe('How many of the attempts only resumed a durable task, if any.'),
-          deferrals: z.int().optional().meta({ description: 'Number of earlier attempts that were deferred, if any.' }),
+          deferrals: z.int().optional().describe('Number of earlier attempts that were deferred, if any.'),
           handler: z.string(),
           payload: z.unknown().optional(),
           payloadReference: z.string().optional().describe('Replaces `payload`, which the worker downloads.'),
@@ -266,37 +258,36 @@ export const turnAnswer = z
           shard: z
             .object({ index: z.int(), count: z.int() })
             .optional()
-            .meta({ description: 'The part of a sharded task to run. "index" starts at 0.' }),
+            .describe('The part of a sharded task to run. "index" starts at 0.'),
           bundle: z
             .string()
             .optional()
             .describe(
               'Pass the tasks with the same value to one call of their batch handler, which takes one slot. They arrive in one response.',
             ),
-          once: z.literal(true).optional().meta({ description: 'Present for an at-most-once task.' }),
-          holdsLimits: z.literal(true).optional().meta({
-            description:
+          once: z.literal(true).optional().describe('Present for an at-most-once task.'),
+          holdsLimits: z
+            .literal(true)
+            .optional()
+            .describe(
               'Present if the task counts towards a concurrency limit or holds resources. After a stop, report it as running until its code has returned.',
-          }),
-          saved: z.unknown().optional().meta({ description: 'Checkpoint saved by an earlier attempt.' }),
+            ),
+          saved: z.unknown().optional().describe('Checkpoint saved by an earlier attempt.'),
           savedReference: z.string().optional().describe('Replaces `saved`, which the worker downloads.'),
           trace: z
             .object({
               traceparent: z.string(),
               tracestate: z.string().optional(),
-              as: z
-                .literal('child')
-                .optional()
-                .meta({ description: 'Make the span of the attempt a child of this span.' }),
+              as: z.literal('child').optional().describe('Make the span of the attempt a child of this span.'),
             })
             .optional()
-            .meta({ description: 'Trace context of the submission.' }),
+            .describe('Trace context of the submission.'),
         }),
       )
-      .meta({ description: 'Tasks to start.' }),
-    finished: z.array(z.object({ taskId, is: z.enum(['written', 'taken']) })).meta({
-      description: 'Outcome for each reported result. "taken" means that the task had already been reassigned.',
-    }),
+      .describe('Tasks to start.'),
+    finished: z
+      .array(z.object({ taskId, is: z.enum(['written', 'taken']) }))
+      .describe('Outcome for each reported result. "taken" means that the task had already been reassigned.'),
     unstored: z
       .array(z.string())
       .optional()
@@ -310,7 +301,7 @@ export const turnAnswer = z
     exchanges: z.array(exchangeAnswer).optional().describe('Answers to the calls of running tasks.'),
     stop: z
       .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
-      .meta({ description: 'Running tasks to stop.' }),
+      .describe('Running tasks to stop.'),
   })
   .meta({ id: 'PollResponse' });
 export type TurnAnswer = z.infer<typeof turnAnswer>;

@@ -1,24 +1,24 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { AccessRules } from '@reeve/access';
-import { codeOf, fallBackOn, type Logger, messageOf } from '@reeve/base';
+import { codeOf, fallBackOn, messageOf } from '@reeve/base';
 import { setTimeout, sleep, timeoutSignal } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, type SessionKey } from '@reeve/client';
-import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/execution';
+import { completeSettings, WorkerOptionsError, workerRecord } from '@reeve/execution';
 import { HostingBudget, toEventOffers, tryRecordStop } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
 import { translateError } from '@reeve/sdk-core/connecting';
 import { isFinalBlobError, requireRoomForWorker, toWriteLimit, WorkerStore } from '@reeve/task-store';
-import { decodeWorker, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
+import { decodeWorker, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { isEncrypted } from '@reeve/tasks/encrypted';
-import { ApiError } from '../api/api-error.ts';
+import { ApiError, invalidArgument } from '../api/api-error.ts';
 import { toDeclarations, toRunOptions } from './handler-options.ts';
-import { interrupted } from './interrupted.ts';
-import { type Lease, leaseKey, openLease, sealLease, ValueReferences, workerGone } from './lease.ts';
+import { interrupted, type Lease, leaseKey, openLease, sealLease, ValueReferences, workerGone } from './lease.ts';
 import type { ServedLiveLogs } from './live-logs.ts';
+import type { RemoteWorkerOptions } from './remote-worker.ts';
 import { RemoteWorker, type WaitOptions } from './remote-worker.ts';
 import type { Registration, TurnAnswer, TurnRequest, Upload } from './turn-schemas.ts';
-import { INLINE_BYTES_MAX, type WorkerValues } from './worker-values.ts';
+import { INLINE_BYTES_MAX } from './worker-values.ts';
 
 /** Per console. Each worker has its own connection to a coordinator. */
 const WORKERS_MAX = 500;
@@ -27,17 +27,11 @@ const IDLE = { msMax: 3_000, share: 1 / 5 };
 /** How long an upload or a download waits for the blob store. A proxy would end a long wait. */
 const TRANSFER_WAIT_MS = 5_000;
 
-export interface TurnWorkersOptions {
-  readonly servers: string;
+export interface TurnWorkersOptions
+  extends Pick<RemoteWorkerOptions, 'servers' | 'tls' | 'layout' | 'values' | 'onAttempt' | 'logger'> {
   readonly auth?: ClientOptions['auth'] | undefined;
-  readonly tls?: ClientOptions['tls'] | undefined;
-  readonly layout: Layout;
-  readonly values: WorkerValues;
   /** Called once, for the first worker. */
   readonly serveLogs?: (() => Promise<ServedLiveLogs>) | undefined;
-  /** Called for each attempt whose result was recorded. */
-  readonly onAttempt: WorkerSettings['onAttempt'];
-  readonly logger: Logger;
 }
 
 /** Errors that occur when the session moves to another console, or its coordinator dies. */
@@ -158,11 +152,11 @@ export class TurnWorkers {
       const until = timeoutSignal(TRANSFER_WAIT_MS);
       const worker = await this.#findConnected(workerId);
       if (worker?.isEncrypted(taskId, fence) === true && !isEncrypted(value))
-        throw new ApiError({ code: 'invalid_argument' }, 'The task is encrypted, and this value is not.');
+        throw invalidArgument('The task is encrypted, and this value is not.');
       const stored = await this.#options.values
         .store({ taskId: taskId as TaskId, of, value }, until, worker?.blobWaits)
         .catch(throwTransferError);
-      if (stored.kind === 'refused') throw new ApiError({ code: 'invalid_argument' }, stored.message);
+      if (stored.kind === 'refused') throw invalidArgument(stored.message);
       if (stored.kind === 'inline') return {};
       return { reference: new ValueReferences(key, workerId).seal({ taskId, fence, of: 'upload', blob: stored.blob }) };
     });
@@ -172,8 +166,7 @@ export class TurnWorkers {
   download(workerId: string, text: string): Promise<unknown> {
     return this.#translated(async () => {
       const reference = new ValueReferences(await this.#leaseKey(), workerId).open(text);
-      if (reference === undefined)
-        throw new ApiError({ code: 'invalid_argument' }, 'The reference was not issued to this worker.');
+      if (reference === undefined) throw invalidArgument('The reference was not issued to this worker.');
       const worker = await this.#findConnected(workerId);
       const load = () => this.#options.values.load(reference, timeoutSignal(TRANSFER_WAIT_MS), worker?.blobWaits);
       return worker?.inputs.find(reference) ?? load().catch(throwTransferError);
@@ -235,7 +228,7 @@ export class TurnWorkers {
 
   /** Resumes a worker's session, whichever console held it before. */
   async #resume(lease: Lease, onClosed: () => void): Promise<RemoteWorker> {
-    const { layout, values, onAttempt, logger } = this.#options;
+    const { layout } = this.#options;
     this.#servingLogs ??= this.#options.serveLogs?.();
     this.#taskLogs = await this.#servingLogs;
     const references = new ValueReferences(await this.#leaseKey(), lease.workerId);
@@ -248,21 +241,8 @@ export class TurnWorkers {
         client.detach();
         onClosed();
       };
-      const worker = new RemoteWorker({
-        client,
-        layout,
-        logger,
-        record,
-        lease,
-        values,
-        references,
-        budget: this.#budget,
-        taskLogs: this.#taskLogs,
-        servers: this.#options.servers,
-        onAttempt,
-        tls: this.#options.tls,
-        onClosed: over,
-      });
+      const parts = { client, record, lease, references, budget: this.#budget, taskLogs: this.#taskLogs };
+      const worker = new RemoteWorker({ ...this.#options, ...parts, onClosed: over });
       await worker.begin();
       return worker;
     } catch (error) {
@@ -292,8 +272,9 @@ export class TurnWorkers {
   async #open(sessionTimeoutMs: number, session?: SessionKey): Promise<Client> {
     const access = new AccessRules();
     const writeLimit = toWriteLimit(this.#options.layout.root);
-    const options = { ...this.#clientOptions({ leaseMs: sessionTimeoutMs }), aclOf: access.aclOf, writeLimit };
-    const client = createClient({ ...options, ...(session !== undefined && { session }) });
+    const { servers, auth = [], tls, logger } = this.#options;
+    const options = { servers, auth, sessionTimeoutMs, logger, aclOf: access.aclOf, writeLimit };
+    const client = createClient({ ...options, ...(tls && { tls }), ...(session && { session }) });
     try {
       await client.connected();
       await access.follow(client, this.#options.layout.root);
@@ -304,11 +285,6 @@ export class TurnWorkers {
       else client.detach();
       throw isExpired ? workerGone('its lease has expired, and its tasks were reassigned') : error;
     }
-  }
-
-  #clientOptions({ leaseMs: sessionTimeoutMs }: Pick<Lease, 'leaseMs'>): ClientOptions {
-    const { servers, auth = [], tls, logger } = this.#options;
-    return { servers, auth, ...(tls !== undefined && { tls }), sessionTimeoutMs, logger };
   }
 
   #leaseKey(client?: Client): Promise<Buffer> {
@@ -339,7 +315,7 @@ export class TurnWorkers {
     } catch (error) {
       if (TRANSIENT_CODES.has(codeOf(error) ?? '')) throw interrupted(error);
       if (codeOf(error) === 'sensitive_refused' || codeOf(error) === 'subscription_refused')
-        throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
+        throw invalidArgument(messageOf(error));
       throw translateError(error, this.#options.servers, this.#options.layout.root);
     }
   }
@@ -395,7 +371,7 @@ function buildRecord(registration: Registration): WorkerRecord {
     const record = workerRecord(settings, { handlers, startedAt: Date.now(), phase: 'draining' });
     return { ...record, host, pid, ...(encryption && { encryption }), ...(subscribed && { subscribed }) };
   } catch (error) {
-    if (error instanceof WorkerOptionsError) throw new ApiError({ code: 'invalid_argument' }, messageOf(error));
+    if (error instanceof WorkerOptionsError) throw invalidArgument(messageOf(error));
     throw error;
   }
 }

@@ -1,9 +1,11 @@
-import type { TaskId, TaskReport } from '@reeve/sdk';
+import { timeoutSignal } from '@reeve/base/timers';
+import type { TaskChange, TaskId, TaskReport } from '@reeve/sdk';
 import type { RequestContext } from '../api/route.ts';
 import type { ConsoleState } from '../console-state.ts';
+import type { Marked } from './reveal.ts';
 import { TaskMasker } from './task-masker.ts';
 
-export type ReadContext = Pick<RequestContext<unknown, unknown>, 'state'>;
+export type ReadContext = Pick<RequestContext, 'state'>;
 
 /** Whether the index shows that a task has no sensitive paths, which spares a read of its spec. */
 export function isKnownPlain({ index, sensitive }: Pick<ConsoleState, 'index' | 'sensitive'>, taskId: TaskId): boolean {
@@ -26,4 +28,21 @@ export async function maskView<View>(
   const masker = new TaskMasker(masks);
   const view = mask(masker);
   return masker.changes === 0 ? undefined : view;
+}
+
+type Finished = Extract<TaskChange, { readonly kind: 'finished' }>;
+
+const READ_MS_MAX = 3_000;
+const EVERYTHING = { payload: [[]], result: [[]], published: [[]] };
+
+/** Masks the status in a task event. If the task or its paths cannot be read, it masks every value. Never rejects. */
+export async function maskChange(state: ConsoleState, change: Finished): Promise<Marked<Finished>> {
+  const mask = (masker: TaskMasker) => ({ ...change, status: masker.maskStatus(change.status), masked: true as const });
+  try {
+    const signal = timeoutSignal(READ_MS_MAX);
+    const report = await state.reeve.task(change.taskId).describe({ signal });
+    return (await maskView({ state }, report, mask)) ?? change;
+  } catch {
+    return mask(new TaskMasker(EVERYTHING));
+  }
 }

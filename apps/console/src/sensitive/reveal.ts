@@ -7,9 +7,10 @@ import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import type { TaskSpec } from '@reeve/tasks';
 import { containsMask, MASK } from '@reeve/tasks';
 import * as z from 'zod';
-import { ApiError } from '../api/api-error.ts';
+import { type ApiError, invalidArgument, notAllowed } from '../api/api-error.ts';
 import { toRevision } from '../api/revision.ts';
 import type { RequestContext } from '../api/route.ts';
+import { flagParameter } from '../api/schemas/request-fields.ts';
 import type { Actor } from '../audit/audit.ts';
 import { describeCaller, hasRight } from '../auth/caller.ts';
 import { hideForeignTexts } from '../auth/foreign-errors.ts';
@@ -19,16 +20,12 @@ import { TaskMasker } from './task-masker.ts';
 
 /** The query parameter of the routes that can reveal. */
 export const maskedField = {
-  masked: z
-    .enum(['', 'true', 'false'])
-    .transform((text) => text !== 'false')
-    .optional()
-    .meta({ description: 'Mask sensitive values, even with the "reveal" right.' }),
+  masked: flagParameter.describe('Mask sensitive values, even with the "reveal" right.'),
   view: z
     .string()
     .max(64)
     .optional()
-    .meta({ description: 'Requests with the same value share one reveal in the audit log, for up to an hour.' }),
+    .describe('Requests with the same value share one reveal in the audit log, for up to an hour.'),
 };
 
 export type ViewContext = RequestContext<
@@ -51,6 +48,15 @@ type RevealContext = Pick<ViewContext, 'state' | 'call'> & {
 export function auditReveal({ state, caller, call, query }: RevealContext, of: 'task' | 'schedule', id: string) {
   const note = { caller, action: `${of}.reveal`, object: `${of}:${id}`, call } as const;
   return query?.view === undefined ? state.audit.note(note) : state.audit.noteOnce(query.view, note);
+}
+
+/** Returns a function that records the reveal of a stream at its first call. */
+export function auditRevealOnce(context: RevealContext, taskId: string): () => Promise<void> {
+  let auditing: Promise<void> | undefined;
+  return () => {
+    auditing ??= auditReveal(context, 'task', taskId);
+    return auditing;
+  };
 }
 
 interface ViewOptions<View> {
@@ -197,12 +203,12 @@ export async function* maskEvents(
 export function maskedError({ caller }: Pick<ViewContext, 'caller'>, what: string, taskId: string): ApiError {
   const advice = 'Use the "reveal" right, or add masked=true to the query to get it with masks.';
   const message = `The ${what} of task ${taskId} has sensitive values. ${describeCaller(caller)} lacks the "reveal" right.`;
-  return new ApiError({ code: 'not_allowed', advice }, message);
+  return notAllowed(message, advice);
 }
 
 /** @throws ApiError `invalid_argument` for a value that was copied from a masked view */
 export function rejectMask(payload: unknown): void {
   if (!containsMask(payload)) return;
   const advice = 'Enter the real value, or retry the original task, which still has it.';
-  throw new ApiError({ code: 'invalid_argument', advice }, `The payload contains ${MASK} in place of a value.`);
+  throw invalidArgument(`The payload contains ${MASK} in place of a value.`, advice);
 }

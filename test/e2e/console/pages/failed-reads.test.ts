@@ -98,7 +98,7 @@ test('the table lists every route of the console', () => {
     await expectCount(page.locator('.read-error'), 0);
   });
 
-  test('a failed update replaces the task list, but not under an open dialog', async () => {
+  test('a failed update replaces the task list, and keeps the input of an open dialog', async () => {
     const { reeve } = stage.cluster;
     const list = await stage.open('/tasks');
     await list.locator('table.tasks').waitFor();

@@ -1,7 +1,9 @@
 import type { RequestError } from '../../data/api.ts';
 import type { Change } from '../../data/changes.ts';
+import { useStore } from '../../data/store.ts';
 import { GuardedButton, type GuardedButtonProps } from '../buttons/guarded-button.tsx';
-import { useAction } from './use-action.ts';
+import { Button } from '../controls.tsx';
+import { notice, useAction } from './use-action.ts';
 
 interface Props<T> extends Omit<GuardedButtonProps, 'onClick'> {
   readonly change: () => Change<T>;
@@ -13,7 +15,6 @@ interface Props<T> extends Omit<GuardedButtonProps, 'onClick'> {
 /** A button that makes a change without confirmation, and reports the outcome in the page's notice. */
 export function ActionButton<T>({ change, onDone, onRefused, ...button }: Props<T>) {
   const { isBusy, run } = useAction('button');
-
   return (
     <GuardedButton
       {...button}
@@ -21,5 +22,27 @@ export function ActionButton<T>({ change, onDone, onRefused, ...button }: Props<
       data-acts="immediately"
       onClick={() => void run(change, { onDone, onRefused })}
     />
+  );
+}
+
+/** Reports the outcome of the last change, and offers to undo it or to try it again. */
+export function ChangeNotice() {
+  const { text, isError, offer } = useStore(notice) ?? {};
+  return (
+    <div role="status" class={text && 'undo'}>
+      {text && (
+        <>
+          <span class={isError && 'error-text'}>{text}</span>
+          {offer && (
+            <ActionButton queues="any" change={offer.change} data-key="z">
+              {offer.verb}
+            </ActionButton>
+          )}
+          <Button class="quiet" onClick={() => notice.set(undefined)}>
+            Close
+          </Button>
+        </>
+      )}
+    </div>
   );
 }

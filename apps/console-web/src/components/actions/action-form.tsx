@@ -2,16 +2,10 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { RequestError } from '../../data/api.ts';
 import type { Change } from '../../data/changes.ts';
+import type { Fields } from '../controls.tsx';
+import { readFields, toSubmitHandler } from '../controls.tsx';
 import { Copyable } from '../text/text.tsx';
 import { describeFailure, type Plan, useAction } from './use-action.ts';
-
-/** The named fields of a form. */
-export interface Fields {
-  /** Returns the trimmed text, or an empty one. */
-  readonly text: (name: string) => string;
-  readonly optional: (name: string) => string | undefined;
-  readonly all: (name: string) => readonly string[];
-}
 
 export interface ActionFormProps<T> {
   /** Label of the submit button. */
@@ -38,10 +32,7 @@ export function ActionForm<T>(
   const update = () => setCommand(findCommand(build));
   useLayoutEffect(update);
   const isReady = props.isReady !== false && plan?.isReady !== false;
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    if (isReady) void run(build, { onDone });
-  };
+  const submit = toSubmitHandler(() => isReady && void run(build, { onDone }));
   return (
     <form ref={form} class={props.class} onInput={update} onSubmit={submit}>
       {props.children}
@@ -74,12 +65,6 @@ export function Failure({ of: error }: { readonly of: RequestError | undefined }
       {describeFailure(error)}
     </p>
   );
-}
-
-function readFields(form: HTMLFormElement): Fields {
-  const data = new FormData(form);
-  const text = (name: string) => String(data.get(name) ?? '').trim();
-  return { text, optional: (name) => text(name) || undefined, all: (name) => data.getAll(name).map(String) };
 }
 
 /** Invalid input has no command. Its error appears when the form is submitted. */

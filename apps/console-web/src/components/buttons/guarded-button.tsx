@@ -1,7 +1,8 @@
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import { liveState, overview } from '../../data/live.ts';
 import { may, type Queues, type Right } from '../../data/session.ts';
 import { useStore } from '../../data/store.ts';
+import { openDialog } from '../dialogs/dialog.tsx';
 
 export interface GuardedButtonProps {
   readonly children: ComponentChildren;
@@ -14,7 +15,7 @@ export interface GuardedButtonProps {
   /** Accessible name, where the visible text lacks context. */
   readonly label?: string;
   readonly isBusy?: boolean;
-  readonly 'data-key'?: string;
+  readonly 'data-key'?: string | undefined;
   /** Marks an action without confirmation. Its shortcut only focuses the button, to guard against stray keys. */
   readonly 'data-acts'?: 'immediately' | undefined;
 }
@@ -39,4 +40,9 @@ export function GuardedButton(props: GuardedButtonProps) {
       {children}
     </button>
   );
+}
+
+/** A button that opens the dialog of a write action. */
+export function DialogButton({ dialog, ...button }: Omit<GuardedButtonProps, 'onClick'> & { readonly dialog: VNode }) {
+  return <GuardedButton {...button} onClick={() => openDialog(dialog)} />;
 }

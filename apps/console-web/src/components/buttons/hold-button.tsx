@@ -1,65 +1,46 @@
 import type { ComponentChildren } from 'preact';
-import type { Change } from '../../data/changes.ts';
+import type { Change, Hold } from '../../data/changes.ts';
 import type { Queues } from '../../data/session.ts';
 import { ActionButton } from '../actions/action-button.tsx';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { GuardedButton } from './guarded-button.tsx';
+import { Field } from '../controls.tsx';
+import { DialogButton } from './guarded-button.tsx';
 
-/** A resource that can be paused or drained. */
-interface Holdable {
+interface Props {
   readonly verb: 'Pause' | 'Drain';
   /** For example `queue images`. */
   readonly what: string;
-}
-
-interface ButtonProps extends Holdable {
   readonly isHeld: boolean;
   /** The queues that the action affects. Default: all. */
   readonly queues?: Queues;
-  /** Keyboard shortcut. */
-  readonly letter: string;
-  /** Opens the confirmation dialog. */
-  readonly onConfirm: () => void;
-  readonly resume: () => Change;
-}
-
-/** Pauses or drains a resource, or resumes it. */
-export function HoldButton({ verb, what, isHeld, queues, letter, onConfirm, resume }: ButtonProps) {
-  if (!isHeld) {
-    return (
-      <GuardedButton queues={queues} label={`${verb} ${what}`} data-key={letter} onClick={onConfirm}>
-        {verb}…
-      </GuardedButton>
-    );
-  }
-  return (
-    <ActionButton queues={queues} look="primary" label={`Resume ${what}`} data-key={letter} change={resume}>
-      Resume
-    </ActionButton>
-  );
-}
-
-interface DialogProps extends Holdable {
-  readonly hold: (why: { readonly reason: string | undefined }) => Change;
-  readonly onClose: () => void;
-  /** Explains the effect. */
+  readonly change: (hold: Hold) => Change;
+  /** Explains the effect in the confirmation. */
   readonly children: ComponentChildren;
 }
 
-/** Confirms a pause or drain, with an optional reason. */
-export function HoldDialog({ verb, what, hold, onClose, children }: DialogProps) {
-  return (
+/** Pauses or drains a resource after a confirmation with an optional reason, or resumes it. */
+export function HoldButton({ verb, what, isHeld, queues, change, children }: Props) {
+  const button = { queues, 'data-key': verb === 'Pause' ? 'p' : 'd' };
+  if (isHeld) {
+    return (
+      <ActionButton {...button} look="primary" label={`Resume ${what}`} change={() => change(false)}>
+        Resume
+      </ActionButton>
+    );
+  }
+  const dialog = (
     <ActionDialog
       title={`${verb} ${what}?`}
       verb={verb}
-      change={({ optional }) => hold({ reason: optional('reason') })}
-      onClose={onClose}
+      change={({ optional }) => change({ reason: optional('reason') })}
     >
       {children}
-      <label class="field">
-        Reason (optional)
-        <input name="reason" maxLength={500} autocomplete="off" />
-      </label>
+      <Field label="Reason (optional)" name="reason" maxLength={500} />
     </ActionDialog>
+  );
+  return (
+    <DialogButton {...button} label={`${verb} ${what}`} dialog={dialog}>
+      {verb}…
+    </DialogButton>
   );
 }

@@ -1,25 +1,19 @@
+import { formatExactDuration } from '@reeve/base/units';
 import type { QueueSummary } from '@reeve/console/answers';
-import { formatDuration, parseDuration } from '@reeve/console/moment';
+import { parseDuration } from '@reeve/console/moment';
 import { RequestError } from '../../data/api.ts';
+import type { Change } from '../../data/changes.ts';
 import { limitQueue, pauseQueue, setLatencyThreshold } from '../../data/changes.ts';
-import { Store, useStore } from '../../data/store.ts';
+import type { Queues } from '../../data/page-access.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { Fields } from '../actions/action-form.tsx';
-import { LimitDialog } from '../dialogs/limit-dialog.tsx';
-import { GuardedButton } from './guarded-button.tsx';
-import { HoldButton, HoldDialog } from './hold-button.tsx';
+import type { Fields } from '../controls.tsx';
+import { Field } from '../controls.tsx';
+import { DialogButton } from './guarded-button.tsx';
+import { HoldButton } from './hold-button.tsx';
 
 interface Props {
   readonly queue: QueueSummary;
 }
-
-interface OpenDialog extends Props {
-  readonly about: 'pause' | 'limit' | 'late';
-}
-
-/** The open dialog. It lives outside the queue's row, which disappears when the queue empties. */
-const openDialog = new Store<OpenDialog | undefined>(undefined);
-const close = () => openDialog.set(undefined);
 
 /** Pauses or resumes a queue. */
 export function PauseButton({ queue }: Props) {
@@ -29,69 +23,51 @@ export function PauseButton({ queue }: Props) {
       verb="Pause"
       what={`queue ${queue.queue}`}
       isHeld={queue.paused !== undefined}
-      letter="p"
-      onConfirm={() => openDialog.set({ about: 'pause', queue })}
-      resume={() => pauseQueue(queue, false)}
+      change={(hold) => pauseQueue(queue, hold)}
+    >
+      <p>No task in this queue starts until you resume it. Running tasks continue.</p>
+    </HoldButton>
+  );
+}
+
+export function QueueLimitButton({ queue }: Props) {
+  return (
+    <LimitButton
+      queues={[queue.queue]}
+      what={`queue ${queue.queue}`}
+      label="Maximum concurrent tasks. Leave empty for no limit."
+      now={queue.limit}
+      change={(limit) => limitQueue(queue, limit)}
     />
   );
 }
 
-export function LimitButton({ queue }: Props) {
+interface LimitProps {
+  /** For example `queue images`. */
+  readonly what: string;
+  readonly queues?: Queues;
+  /** Label of the input field. */
+  readonly label: string;
+  readonly now: number | undefined;
+  readonly change: (limit: number | false) => Change;
+}
+
+/** Sets or removes a concurrency limit. */
+export function LimitButton({ what, queues, label, now, change }: LimitProps) {
+  const read = ({ text }: Fields) => change(text('limit') !== '' && Number(text('limit')));
+  const dialog = (
+    <ActionDialog title={`Concurrency limit for ${what}`} verb="Save" change={read}>
+      <Field label={label} name="limit" type="number" min={0} max={1_000_000} defaultValue={now?.toString()} />
+    </ActionDialog>
+  );
   return (
-    <GuardedButton
-      queues={[queue.queue]}
-      label={`Set limit: queue ${queue.queue}`}
-      data-key="l"
-      onClick={() => openDialog.set({ about: 'limit', queue })}
-    >
+    <DialogButton queues={queues} label={`Set limit: ${what}`} data-key="l" dialog={dialog}>
       Set limit…
-    </GuardedButton>
+    </DialogButton>
   );
 }
 
 export function LatencyThresholdButton({ queue }: Props) {
-  return (
-    <GuardedButton
-      queues={[queue.queue]}
-      label={`Set latency threshold: queue ${queue.queue}`}
-      onClick={() => openDialog.set({ about: 'late', queue })}
-    >
-      Set latency threshold…
-    </GuardedButton>
-  );
-}
-
-/** Renders the open queue dialog, if any. */
-export function QueueDialog() {
-  const current = useStore(openDialog);
-  if (current === undefined) return null;
-  const { about, queue } = current;
-  if (about === 'late') return <LatencyThresholdDialog queue={queue} />;
-  return about === 'pause' ? <PauseDialog queue={queue} /> : <QueueLimitDialog queue={queue} />;
-}
-
-function PauseDialog({ queue }: Props) {
-  return (
-    <HoldDialog verb="Pause" what={`queue ${queue.queue}`} hold={(why) => pauseQueue(queue, why)} onClose={close}>
-      <p>No task in this queue starts until you resume it. Running tasks continue.</p>
-    </HoldDialog>
-  );
-}
-
-function QueueLimitDialog({ queue }: Props) {
-  const { queue: name, limit: now } = queue;
-  return (
-    <LimitDialog
-      what={`queue ${name}`}
-      label="Maximum concurrent tasks. Leave empty for no limit."
-      now={now}
-      change={(limit) => limitQueue(queue, limit)}
-      onClose={close}
-    />
-  );
-}
-
-function LatencyThresholdDialog({ queue }: Props) {
   const { queue: name, lateMs } = queue;
   const change = (fields: Fields) => {
     const text = fields.text('late');
@@ -102,14 +78,16 @@ function LatencyThresholdDialog({ queue }: Props) {
       });
     return setLatencyThreshold(queue, ms);
   };
-  const now = lateMs === undefined ? undefined : formatDuration(lateMs);
-  return (
-    <ActionDialog title={`Latency threshold for queue ${name}`} verb="Save" change={change} onClose={close}>
+  const now = lateMs === undefined ? undefined : formatExactDuration(lateMs);
+  const dialog = (
+    <ActionDialog title={`Latency threshold for queue ${name}`} verb="Save" change={change}>
       <p>When the oldest ready task has waited longer than this, the overview and notifications report a problem.</p>
-      <label class="field">
-        Duration, such as 30s, 5m or 2h (default: 5m)
-        <input name="late" autocomplete="off" defaultValue={now} />
-      </label>
+      <Field label="Duration, such as 30s, 5m or 2h (default: 5m)" name="late" defaultValue={now} />
     </ActionDialog>
+  );
+  return (
+    <DialogButton queues={[name]} label={`Set latency threshold: queue ${name}`} dialog={dialog}>
+      Set latency threshold…
+    </DialogButton>
   );
 }

@@ -1,7 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { useStore } from '../../data/store.ts';
-import { zone } from '../text/format.ts';
+import { useTimeZone } from '../text/format.ts';
 import { type ChartData, formatInterval, formatValue, type Series } from './chart-data.ts';
 
 const HEIGHT = 170;
@@ -31,7 +30,7 @@ export function TimePlot({ data }: { readonly data: ChartData }) {
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const [hover, setHover] = useState<Hover>();
-  const timeZone = useStore(zone) === 'utc' ? 'UTC' : undefined;
+  const timeZone = useTimeZone();
   useLayoutEffect(() => {
     const element = container.current as HTMLElement;
     const created = new uPlot(buildOptions(element, { data, timeZone, onHover: setHover }), toColumns(data), element);

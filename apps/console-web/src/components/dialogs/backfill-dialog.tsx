@@ -3,11 +3,12 @@ import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../../data/address.ts';
 import { backfillSchedule } from '../../data/changes.ts';
-import { useStore } from '../../data/store.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { usePlan } from '../actions/use-action.ts';
-import { clockText, countText, numberText, zone } from '../text/format.ts';
-import { Close, Dialog } from './dialog.tsx';
+import { Field } from '../controls.tsx';
+import { Facts } from '../panels/facts.tsx';
+import { clockText, countText, numberText, useTimeZone } from '../text/format.ts';
+import { InfoDialog, openDialog } from './dialog.tsx';
 
 const DAY_MS = 24 * 3_600_000;
 /** Debounce delay for the preview request. */
@@ -21,30 +22,22 @@ interface Span {
   readonly until: string;
 }
 
-interface Props {
-  readonly schedule: ScheduleReport;
-  readonly onClose: () => void;
-}
-
 /** Previews a schedule's past runs and submits them. */
-export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose }: Props) {
+export function BackfillDialog({ schedule: { name, timeZone, overlap } }: { readonly schedule: ScheduleReport }) {
   const [span, setSpan] = useState(() => yesterdayIn(timeZone));
   const [parallel, setParallel] = useState('');
-  const [done, setDone] = useState<Backfill>();
   const change = backfillSchedule(name, { ...span, ...(parallel !== '' && { parallel: Number(parallel) }) });
   const plan = usePlan<Backfill>(span.from < FIRST_DAY || span.until === '' ? undefined : change, {
     delayMs: DEBOUNCE_MS,
   });
-  if (done !== undefined) {
-    return (
-      <Dialog title={`${countText(done.tasks, 'task')} submitted`} onClose={onClose}>
+  const showDone = (done: Backfill) =>
+    openDialog(
+      <InfoDialog title={`${countText(done.tasks, 'task')} submitted`}>
         <p>
           <a href={tasksHref({ schedule: name })}>View tasks of {name}</a>
         </p>
-        <Close />
-      </Dialog>
+      </InfoDialog>,
     );
-  }
   const tasks = plan.isReady ? (plan.data?.tasks ?? 0) : 0;
   return (
     <ActionDialog
@@ -53,37 +46,30 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
       change={() => change}
       plan={plan}
       isReady={tasks > 0}
-      onDone={setDone}
-      onClose={onClose}
+      onDone={showDone}
     >
-      <label class="field">
-        From ({timeZone})
-        <input
-          type="datetime-local"
-          required
-          value={span.from}
-          onInput={({ currentTarget }) => setSpan({ ...span, from: currentTarget.value })}
-        />
-      </label>
-      <label class="field">
-        Until (exclusive)
-        <input
-          type="datetime-local"
-          required
-          value={span.until}
-          onInput={({ currentTarget }) => setSpan({ ...span, until: currentTarget.value })}
-        />
-      </label>
-      <label class="field">
-        Concurrency (default: {overlap === 'allow' ? 'unlimited' : '1'})
-        <input
-          type="number"
-          min={1}
-          max={100}
-          value={parallel}
-          onInput={({ currentTarget }) => setParallel(currentTarget.value)}
-        />
-      </label>
+      <Field
+        label={`From (${timeZone})`}
+        type="datetime-local"
+        required
+        value={span.from}
+        onText={(from) => setSpan({ ...span, from })}
+      />
+      <Field
+        label="Until (exclusive)"
+        type="datetime-local"
+        required
+        value={span.until}
+        onText={(until) => setSpan({ ...span, until })}
+      />
+      <Field
+        label={`Concurrency (default: ${overlap === 'allow' ? 'unlimited' : '1'})`}
+        type="number"
+        min={1}
+        max={100}
+        value={parallel}
+        onText={setParallel}
+      />
       <div role="status">{plan.data && <Preview plan={plan.data} timeZone={timeZone} />}</div>
     </ActionDialog>
   );
@@ -101,46 +87,26 @@ function Preview({ plan, timeZone }: { readonly plan: Backfill; readonly timeZon
     return <p>Every run in this range already has a task. To repeat runs, use the command with --rerun.</p>;
   if (firstAt === undefined || lastAt === undefined) return <p>The schedule has no runs in this range.</p>;
   return (
-    <dl class="facts">
-      <div>
-        <dt>Tasks</dt>
-        <dd>{numberText(tasks)}</dd>
-      </div>
-      {skipped > 0 && (
-        <div>
-          <dt>Skipped</dt>
-          <dd>{numberText(skipped)} already submitted</dd>
-        </div>
-      )}
-      {repeated > 0 && (
-        <div>
-          <dt>Repeated</dt>
-          <dd>{numberText(repeated)} may have run before</dd>
-        </div>
-      )}
-      <RunTime name={tasks === 1 ? 'Run' : 'First run'} at={firstAt} timeZone={timeZone} />
-      {tasks > 1 && <RunTime name="Last run" at={lastAt} timeZone={timeZone} />}
-    </dl>
+    <Facts
+      of={[
+        ['Tasks', numberText(tasks)],
+        ['Skipped', skipped > 0 ? `${numberText(skipped)} already submitted` : undefined],
+        ['Repeated', repeated > 0 ? `${numberText(repeated)} may have run before` : undefined],
+        [tasks === 1 ? 'Run' : 'First run', <RunTime key="" at={firstAt} timeZone={timeZone} />],
+        ['Last run', tasks > 1 ? <RunTime key="" at={lastAt} timeZone={timeZone} /> : undefined],
+      ]}
+    />
   );
 }
 
-interface RunTimeProps {
-  readonly name: string;
-  readonly at: number;
-  readonly timeZone: string;
-}
-
 /** Shows a time in the schedule's time zone and in the viewer's. */
-function RunTime({ name, at, timeZone }: RunTimeProps) {
-  const own = useStore(zone) === 'utc' ? 'UTC' : undefined;
+function RunTime({ at, timeZone }: { readonly at: number; readonly timeZone: string }) {
+  const own = useTimeZone();
   const [there, here] = [clockText(at, timeZone), clockText(at, own)];
   return (
-    <div>
-      <dt>{name}</dt>
-      <dd>
-        {there} {timeZone}
-        {there !== here && <span class="subtext">{here} your time</span>}
-      </dd>
-    </div>
+    <>
+      {there} {timeZone}
+      {there !== here && <span class="subtext">{here} your time</span>}
+    </>
   );
 }

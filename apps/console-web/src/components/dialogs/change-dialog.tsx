@@ -5,24 +5,20 @@ import { fixTimes } from '../../data/change-command.ts';
 import { type BulkChange, changeTasks, stopChange } from '../../data/changes.ts';
 import { narrowToOperable } from '../../data/operable.ts';
 import { findLimit } from '../../data/session.ts';
-import { Store, useStore } from '../../data/store.ts';
 import { Command, Failure } from '../actions/action-form.tsx';
 import { createKey, UnansweredError, useAction, usePlan } from '../actions/use-action.ts';
+import { Button, Checkbox, Field, SelectField, toSubmitHandler } from '../controls.tsx';
 import { Completeness } from '../panels/completeness.tsx';
 import { countText } from '../text/format.ts';
 import { State } from '../text/status.tsx';
 import { Count, Span } from '../text/text.tsx';
-import { Dialog } from './dialog.tsx';
-import { type RetryStart, RetryStartChoice } from './retry-start-choice.tsx';
+import { Dialog, useClose } from './dialog.tsx';
 
 const VERBS = { retry: 'Retry', cancel: 'Cancel', move: 'Move', delete: 'Delete' } as const;
 const PAST = { retry: 'Retried', cancel: 'Cancelled', move: 'Moved', delete: 'Deleted' } as const;
 
 /** A bulk change awaiting confirmation. */
 export type PendingChange = Pick<BulkChange, 'do' | 'filter'>;
-
-/** Setting this store opens the confirmation dialog. */
-export const pendingChange = new Store<PendingChange | undefined>(undefined);
 
 /** Each plan reads the matching tasks, so the name of a step is planned only after a pause in typing. */
 const TYPING_MS = 400;
@@ -43,13 +39,6 @@ const OVERRIDES = {
   force: { text: 'Repeat work although its undo has not completed', body: { force: true } },
 } as const;
 type Override = keyof typeof OVERRIDES;
-
-/** Confirms a bulk change with a task count, and changes only the tasks that it counted. */
-export function ChangeDialog() {
-  const asked = useStore(pendingChange);
-  if (asked === undefined) return null;
-  return <Confirmation key={JSON.stringify(asked)} asked={asked} />;
-}
 
 /** Plans the change with the options of the form, and applies that plan on request. */
 function useBulkChange(asked: PendingChange) {
@@ -102,30 +91,28 @@ function useBulkChange(asked: PendingChange) {
     tried,
     mayBeRunning,
     command: changeTasks(body).command,
-    close: () => {
-      if (mayBeRunning) void stopping.run(() => stopChange(detachAs));
-      pendingChange.set(undefined);
-    },
+    stop: () => mayBeRunning && void stopping.run(() => stopChange(detachAs)),
     runAll: () =>
       run(() => changeTasks({ ...body, detachAs }), { signal, onLine: setProgress, onDone: () => setDone(true) }),
     runOne: () => run(() => changeTasks({ ...body, limit: 1 }), { signal, onLine: () => {}, onDone: setTried }),
   };
 }
 
-function Confirmation({ asked }: { readonly asked: PendingChange }) {
+/** Confirms a bulk change with a task count, and changes only the tasks that it counted. */
+export function ChangeDialog(asked: PendingChange) {
   const bulk = useBulkChange(asked);
-  const { plan, progress, isBusy, isDone, tried, close } = bulk;
+  const { plan, progress, isBusy, isDone, tried } = bulk;
   const { data: preview } = plan;
   const [verb, tasks] = [VERBS[asked.do], preview?.tasks ?? 0];
   const isReady = plan.isReady && tasks > 0 && !isBusy && !isDone;
-
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    if (isReady) void bulk.runAll();
+  const close = useClose();
+  const dismiss = () => {
+    bulk.stop();
+    close();
   };
   return (
-    <Dialog title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`} onClose={close}>
-      <form onSubmit={submit}>
+    <Dialog title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`} onDismiss={bulk.stop}>
+      <form onSubmit={toSubmitHandler(() => isReady && void bulk.runAll())}>
         {preview && <Preview preview={preview} />}
         {preview && <LeftOut preview={preview} />}
         {tried?.taskId && <TrialRetry key={tried.taskId} taskId={tried.taskId} />}
@@ -138,13 +125,11 @@ function Confirmation({ asked }: { readonly asked: PendingChange }) {
         {isDone && preview?.reading === undefined && <Completeness of={{ reading: progress?.reading }} />}
         <Failure of={plan.error ?? bulk.error} />
         <div class="actions">
-          <button type="button" class="secondary" onClick={close}>
+          <Button onClick={dismiss}>
             {isDone ? 'Close' : bulk.mayBeRunning ? 'Stop' : asked.do === 'cancel' ? 'Keep tasks' : 'Cancel'}
-          </button>
+          </Button>
           {asked.do === 'retry' && tasks > 1 && isReady && (
-            <button type="button" class="secondary" onClick={() => void bulk.runOne()}>
-              Retry one first
-            </button>
+            <Button onClick={() => void bulk.runOne()}>Retry one first</Button>
           )}
           {!isDone && (
             <button type="submit" class="primary" disabled={!isReady}>
@@ -164,86 +149,39 @@ interface OptionsProps {
 
 function Options({ verb, bulk: { form, update, plan } }: OptionsProps) {
   const { tasks = 0, leftOut: { once = 0, refused = 0 } = {} } = plan.data ?? {};
-  if (verb === 'move') return <TargetQueue value={form.to} onChange={(to) => update({ to })} />;
+  if (verb === 'move') {
+    const [limit, target] = [findLimit('operate'), { label: 'Target queue', value: form.to }];
+    if (limit === undefined) return <Field {...target} placeholder="default" onText={(to) => update({ to })} />;
+    return <SelectField {...target} look="field" options={limit} onChoose={(to) => update({ to })} />;
+  }
   if (verb !== 'retry') return null;
   return (
     <>
       {(form.includeOnce || once > 0) && (
-        <label class="choice">
-          <input
-            type="checkbox"
-            checked={form.includeOnce}
-            onChange={() => update({ includeOnce: !form.includeOnce })}
-          />
+        <Checkbox checked={form.includeOnce} onToggle={(includeOnce) => update({ includeOnce })}>
           Include at-most-once tasks{once > 0 && ` (${once})`}. Their side effects may be repeated.
-        </label>
+        </Checkbox>
       )}
       <RetryStartChoice onChange={(start) => update({ start })} />
-      <OverrideChoice value={form.override} skipped={refused} onChange={(override) => update({ override })} />
+      {(form.override !== 'skip' || refused > 0) && (
+        <SelectField
+          look="choice"
+          label={`Tasks whose retry is refused${refused > 0 ? ` (${refused})` : ''}`}
+          options={Object.entries(OVERRIDES).map(([key, { text }]) => [key as Override, text] as const)}
+          value={form.override}
+          onChoose={(override) => update({ override })}
+        />
+      )}
       {tasks > 1 && (
-        <label class="choice">
-          Rate limit
-          <select value={form.rate} onChange={({ currentTarget }) => update({ rate: currentTarget.value })}>
-            {RATES.map(([value, text]) => (
-              <option key={value} value={value}>
-                {text}
-              </option>
-            ))}
-          </select>
-        </label>
+        <SelectField<string>
+          look="choice"
+          label="Rate limit"
+          options={RATES}
+          value={form.rate}
+          onChoose={(rate) => update({ rate })}
+        />
       )}
     </>
-  );
-}
-
-interface TargetQueueProps {
-  readonly value: string;
-  readonly onChange: (queue: string) => void;
-}
-
-function TargetQueue({ value, onChange }: TargetQueueProps) {
-  const limit = findLimit('operate');
-  return (
-    <label class="field" for="target-queue">
-      Target queue
-      {limit === undefined ? (
-        <input
-          id="target-queue"
-          value={value}
-          placeholder="default"
-          autocomplete="off"
-          onInput={({ currentTarget }) => onChange(currentTarget.value)}
-        />
-      ) : (
-        <select id="target-queue" value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
-          {limit.map((queue) => (
-            <option key={queue}>{queue}</option>
-          ))}
-        </select>
-      )}
-    </label>
-  );
-}
-
-interface OverrideChoiceProps {
-  readonly value: Override;
-  readonly skipped: number;
-  readonly onChange: (value: Override) => void;
-}
-
-function OverrideChoice({ value, skipped, onChange }: OverrideChoiceProps) {
-  if (value === 'skip' && skipped === 0) return null;
-  return (
-    <label class="choice">
-      Tasks whose retry is refused{skipped > 0 && ` (${skipped})`}
-      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as Override)}>
-        {Object.entries(OVERRIDES).map(([key, { text }]) => (
-          <option key={key} value={key}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </label>
   );
 }
 
@@ -319,13 +257,7 @@ function TrialRetry({ taskId }: { readonly taskId: string }) {
   );
 }
 
-function Outcome({
-  progress,
-  what,
-}: {
-  readonly progress: ChangeProgress | undefined;
-  readonly what: PendingChange['do'];
-}) {
+function Outcome({ progress, what }: Readonly<{ progress: ChangeProgress | undefined; what: PendingChange['do'] }>) {
   const { done = 0, tasks = 1, skipped = 0, failed = 0 } = progress ?? {};
   return (
     <div role="status">
@@ -337,6 +269,46 @@ function Outcome({
           `, skipped ${failed} that are refused or cannot resume, or whose deduplication key is held by another task`}
         .
       </p>
+    </div>
+  );
+}
+
+/** The fields of a bulk retry that say where durable tasks begin. */
+interface RetryStart {
+  readonly from?: string;
+  readonly fromRelease?: string;
+}
+
+const STARTS = [
+  ['', 'Where they failed'],
+  ['from', 'This step'],
+  ['fromRelease', 'Their first step on this release'],
+] as const;
+
+/** A step or release also narrows the retry to the tasks that have it. */
+function RetryStartChoice({ onChange }: { readonly onChange: (start: RetryStart) => void }) {
+  const [[field, name], setChoice] = useState<readonly [string, string]>(['', '']);
+  const choose = (nextField: string, nextName: string) => {
+    setChoice([nextField, nextName]);
+    onChange(nextField === '' || nextName === '' ? {} : { [nextField]: nextName });
+  };
+  return (
+    <div class="choice">
+      <SelectField<string>
+        look="choice"
+        label="Durable tasks begin from"
+        options={STARTS}
+        value={field}
+        onChoose={(chosen) => choose(chosen, name)}
+      />
+      {field !== '' && (
+        <input
+          aria-label={field === 'from' ? 'Step' : 'Release'}
+          value={name}
+          autocomplete="off"
+          onInput={({ currentTarget }) => choose(field, currentTarget.value)}
+        />
+      )}
     </div>
   );
 }

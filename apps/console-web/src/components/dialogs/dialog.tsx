@@ -1,22 +1,58 @@
-import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { ComponentChildren, VNode } from 'preact';
+import { Fragment } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { address } from '../../data/address.ts';
+import { Store, useStore } from '../../data/store.ts';
+
+/** The open dialog. It lives outside the page, so it keeps the data that it was opened with, and outlasts its row. */
+const opened = new Store<{ readonly key: number; readonly dialog: VNode } | undefined>(undefined);
+let openings = 0;
+
+export function openDialog(dialog: VNode): void {
+  openings += 1;
+  opened.set({ key: openings, dialog });
+}
+
+/** Renders the open dialog, and closes it when the user leaves the page or this component is removed. */
+export function OpenDialog() {
+  const current = useStore(opened);
+  useLayoutEffect(() => {
+    const close = () => opened.set(undefined);
+    const unfollow = address.follow(close);
+    return () => {
+      unfollow();
+      close();
+    };
+  }, []);
+  return current === undefined ? null : <Fragment key={current.key}>{current.dialog}</Fragment>;
+}
+
+/** Returns the function that closes the caller's dialog. A late call leaves another dialog open. */
+export function useClose(): () => void {
+  const [own] = useState(opened.value);
+  return () => opened.value === own && opened.set(undefined);
+}
 
 interface Props {
   readonly title: string;
-  readonly onClose: () => void;
+  /** Called when the user dismisses it. */
+  readonly onDismiss?: () => void;
   readonly children: ComponentChildren;
 }
 
-/** A modal dialog. The browser traps the focus and closes it on Escape. */
-export function Dialog({ title, onClose, children }: Props) {
+/** A modal dialog, for `openDialog`. The browser traps the focus and closes it on Escape. */
+export function Dialog({ title, onDismiss, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const close = useRef(onClose);
-  close.current = onClose;
+  const close = useClose();
+  const dismiss = useRef(onDismiss);
+  dismiss.current = onDismiss;
   // Open before the next paint, so that the next keystroke goes to the dialog.
   useLayoutEffect(() => {
-    const { current: shown } = dialog;
-    if (shown === null) return;
-    const closed = () => close.current();
+    const shown = dialog.current as HTMLDialogElement;
+    const closed = () => {
+      dismiss.current?.();
+      close();
+    };
     shown.addEventListener('close', closed);
     shown.showModal();
     return () => {
@@ -33,13 +69,16 @@ export function Dialog({ title, onClose, children }: Props) {
   );
 }
 
-/** The only button of an informational dialog. */
-export function Close() {
+/** A dialog that only informs. */
+export function InfoDialog({ title, children }: Props) {
   return (
-    <form method="dialog" class="actions">
-      <button type="submit" class="primary">
-        Close
-      </button>
-    </form>
+    <Dialog title={title}>
+      {children}
+      <form method="dialog" class="actions">
+        <button type="submit" class="primary">
+          Close
+        </button>
+      </form>
+    </Dialog>
   );
 }

@@ -1,12 +1,13 @@
 import type { CreatedToken } from '@reeve/console/answers';
 import { RIGHT_MEANINGS, RIGHTS } from '@reeve/console/rights';
-import { useState } from 'preact/hooks';
 import { createToken } from '../../data/changes.ts';
 import { may } from '../../data/session.ts';
+import { splitList } from '../../data/submit-fields.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { Fields } from '../actions/action-form.tsx';
+import type { Fields } from '../controls.tsx';
+import { Field, SelectField } from '../controls.tsx';
 import { Copyable } from '../text/text.tsx';
-import { Close, Dialog } from './dialog.tsx';
+import { InfoDialog, openDialog } from './dialog.tsx';
 
 const DAY_MS = 24 * 3_600_000;
 const EXPIRY_CHOICES = [
@@ -16,51 +17,31 @@ const EXPIRY_CHOICES = [
   ['', 'Never'],
 ] as const;
 
-interface Props {
-  readonly onClose: () => void;
-}
-
 /** Creates an API key and shows it once. */
-export function NewToken({ onClose }: Props) {
-  const [created, setCreated] = useState<CreatedToken>();
+export function NewToken() {
   const change = ({ text, all }: Fields) => {
-    const [queues, days] = [splitCommas(text('queues')), Number(text('days'))];
+    const [queues, days] = [splitList(text('queues')), Number(text('days'))];
     const limits = { ...(queues.length > 0 && { queues }), ...(days > 0 && { expiresInMs: days * DAY_MS }) };
     return createToken({ name: text('name'), may: all('may'), ...limits });
   };
-  if (created !== undefined) {
-    return (
-      <Dialog title={`API key for ${created.name}`} onClose={onClose}>
-        <p>Copy the key now. It cannot be shown again.</p>
-        <p>
-          <Copyable text={created.key} />
-        </p>
-        <Close />
-      </Dialog>
-    );
-  }
   return (
-    <ActionDialog title="Create API key" verb="Create" change={change} onDone={setCreated} onClose={onClose}>
-      <label class="field">
-        Name
-        <input name="name" required autocomplete="off" placeholder="ci" />
-      </label>
+    <ActionDialog title="Create API key" verb="Create" change={change} onDone={showKey}>
+      <Field label="Name" name="name" required placeholder="ci" />
       <Rights />
-      <label class="field">
-        Allowed queues (comma-separated)
-        <input name="queues" autocomplete="off" placeholder="all" />
-      </label>
-      <label class="choice">
-        Expires after
-        <select name="days">
-          {EXPIRY_CHOICES.map(([days, text]) => (
-            <option key={days} value={days}>
-              {text}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Field label="Allowed queues (comma-separated)" name="queues" placeholder="all" />
+      <SelectField look="choice" label="Expires after" name="days" options={EXPIRY_CHOICES} />
     </ActionDialog>
+  );
+}
+
+function showKey({ name, key }: CreatedToken): void {
+  openDialog(
+    <InfoDialog title={`API key for ${name}`}>
+      <p>Copy the key now. It cannot be shown again.</p>
+      <p>
+        <Copyable text={key} />
+      </p>
+    </InfoDialog>,
   );
 }
 
@@ -79,11 +60,4 @@ function Rights() {
       ))}
     </fieldset>
   );
-}
-
-function splitCommas(text: string): readonly string[] {
-  return text
-    .split(',')
-    .map((word) => word.trim())
-    .filter((word) => word !== '');
 }

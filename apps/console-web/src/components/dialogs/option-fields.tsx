@@ -1,4 +1,5 @@
 import { describeSyntax, type OptionField } from '../../data/submit-fields.ts';
+import { Select } from '../controls.tsx';
 
 /** The options that are shown without opening "More options". */
 const COMMON: ReadonlySet<string> = new Set(['priority', 'delay', 'timeout', 'retries', 'tags', 'unique']);
@@ -31,14 +32,7 @@ function Field({ field }: { readonly field: OptionField }) {
       <label for={common.id}>
         {kind === 'flag' && <input {...common} type="checkbox" />} {label}
       </label>
-      {kind === 'choice' && (
-        <select {...common}>
-          <option value="">Default</option>
-          {schema.enum?.map((value) => (
-            <option key={value}>{value}</option>
-          ))}
-        </select>
-      )}
+      {kind === 'choice' && <Select {...common} options={[['', 'Default'], ...(schema.enum ?? [])]} />}
       {kind !== 'choice' && kind !== 'flag' && (
         <input {...common} autocomplete="off" spellcheck={false} placeholder={describeSyntax(field)} />
       )}

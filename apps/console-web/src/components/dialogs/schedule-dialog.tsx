@@ -1,4 +1,4 @@
-import { formatDuration } from '@reeve/console/moment';
+import { formatExactDuration } from '@reeve/base/units';
 import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { RequestError } from '../../data/api.ts';
@@ -7,7 +7,8 @@ import { formatJson, parseJson, parseJsonObject } from '../../data/parse-json.ts
 import { toScheduleRequest } from '../../data/schedule-request.ts';
 import { may } from '../../data/session.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { Fields } from '../actions/action-form.tsx';
+import type { Fields } from '../controls.tsx';
+import { Checkbox, SelectField } from '../controls.tsx';
 
 export const OVERLAP_TEXTS = {
   skip: 'Skip the run',
@@ -33,32 +34,26 @@ interface Definition {
 interface Props {
   /** The schedule to edit. */
   readonly schedule?: ScheduleReport & { readonly revision?: string };
-  readonly onClose: () => void;
 }
 
 /** Creates or edits a schedule. */
-export function ScheduleDialog({ schedule, onClose }: Props) {
-  const [{ revision, definition }] = useState(() => ({
-    revision: schedule?.revision ?? null,
-    definition: (schedule
+export function ScheduleDialog({ schedule }: Props) {
+  const revision = schedule?.revision ?? null;
+  const definition = (
+    schedule
       ? toScheduleRequest(schedule)
-      : { timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone, task: { handler: '' } }) as Definition,
-  }));
+      : { timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone, task: { handler: '' } }
+  ) as Definition;
   const { cron, everyMs, timeZone, overlap = 'skip', task, ...settings } = definition;
   const { handler, payload, shell, queue, ...options } = task;
   const [isCommand, setCommand] = useState(handler === undefined);
   const change = (form: Fields) =>
     putSchedule(schedule?.name ?? form.text('name'), merge(readRequest(form), { revision }));
   return (
-    <ActionDialog
-      title={schedule ? `Edit schedule ${schedule.name}` : 'Create a schedule'}
-      verb="Save"
-      change={change}
-      onClose={onClose}
-    >
+    <ActionDialog title={schedule ? `Edit schedule ${schedule.name}` : 'Create a schedule'} verb="Save" change={change}>
       {schedule?.source && <p class="detail">This schedule is applied from {schedule.source}. Change it there too.</p>}
-      {schedule === undefined && <Field name="name" label="Name" example="nightly" isRequired />}
-      <Field
+      {schedule === undefined && <ScheduleField name="name" label="Name" example="nightly" isRequired />}
+      <ScheduleField
         name="cron"
         label="Cron expressions, one per line"
         example="30 2 * * *"
@@ -66,35 +61,31 @@ export function ScheduleDialog({ schedule, onClose }: Props) {
         value={cron?.join('\n')}
       />
       <div class="field-grid">
-        <Field
+        <ScheduleField
           name="every"
           label="Or an interval"
           example="10m"
-          value={everyMs && (everyMs % 1_000 === 0 ? formatDuration(everyMs) : `${everyMs}ms`)}
+          value={everyMs && formatExactDuration(everyMs)}
         />
-        <Field name="timeZone" label="Time zone" example="UTC" value={timeZone} />
-        <label class="field">
-          On overlap
-          <select name="overlap">
-            {Object.entries(OVERLAP_TEXTS).map(([value, text]) => (
-              <option key={value} value={value} selected={value === overlap}>
-                {text}
-              </option>
-            ))}
-          </select>
-        </label>
-        <Field name="queue" label="Queue" example="default" value={queue} />
+        <ScheduleField name="timeZone" label="Time zone" example="UTC" value={timeZone} />
+        <SelectField
+          look="field"
+          label="On overlap"
+          name="overlap"
+          options={Object.entries(OVERLAP_TEXTS)}
+          initial={overlap}
+        />
+        <ScheduleField name="queue" label="Queue" example="default" value={queue} />
       </div>
       {may('commands', 'any') && (
-        <label class="choice">
-          <input type="checkbox" checked={isCommand} onChange={() => setCommand(!isCommand)} />
+        <Checkbox checked={isCommand} onToggle={setCommand}>
           Run a command instead of a handler
-        </label>
+        </Checkbox>
       )}
-      {isCommand && <Field name="shell" label="Shell command" example="./report.sh" rows={2} value={shell} />}
-      {!isCommand && <Field name="handler" label="Handler" example="report" value={handler} isRequired />}
+      {isCommand && <ScheduleField name="shell" label="Shell command" example="./report.sh" rows={2} value={shell} />}
+      {!isCommand && <ScheduleField name="handler" label="Handler" example="report" value={handler} isRequired />}
       {!isCommand && (
-        <Field
+        <ScheduleField
           name="payload"
           label="Payload (JSON, optional)"
           example='{"name": "Ada"}'
@@ -105,14 +96,14 @@ export function ScheduleDialog({ schedule, onClose }: Props) {
       {schedule && 'masked' in schedule && <p class="detail">Replace each masked value.</p>}
       <details open={schedule !== undefined}>
         <summary>More options</summary>
-        <Field
+        <ScheduleField
           name="options"
           label="Task options (JSON)"
           example='{"retries": 3, "timeout": "5m"}'
           rows={3}
           value={schedule && formatJson(options)}
         />
-        <Field
+        <ScheduleField
           name="settings"
           label="Schedule options (JSON)"
           example='{"until": "2030-01-01", "pauseAfterFailures": 3}'
@@ -156,7 +147,7 @@ interface FieldProps {
   readonly isRequired?: boolean;
 }
 
-function Field({ name, label, example, value, rows, isRequired = false }: FieldProps) {
+function ScheduleField({ name, label, example, value, rows, isRequired = false }: FieldProps) {
   const field = {
     name,
     id: `schedule-${name}`,

@@ -2,7 +2,8 @@ import type { Session } from '@reeve/console/answers';
 import { listRights } from '@reeve/console/rights';
 import { useState } from 'preact/hooks';
 import { signOut } from '../../data/session.ts';
-import { Dialog } from '../dialogs/dialog.tsx';
+import { Button } from '../controls.tsx';
+import { Dialog, openDialog } from '../dialogs/dialog.tsx';
 import { Time } from '../text/text.tsx';
 
 interface Props {
@@ -11,43 +12,38 @@ interface Props {
 
 /** Shows who is signed in, and opens their rights. */
 export function Account({ session }: Props) {
-  const [isOpen, setOpen] = useState(false);
   const { kind, name, rights, expiresAt, user } = session;
   const who = kind === 'link' ? 'Console link' : name;
-  return (
-    <>
-      <button type="button" class="quiet account" aria-label={`Account: ${who}`} onClick={() => setOpen(true)}>
-        {who}
-      </button>
-      {isOpen && (
-        <Dialog title={kind === 'key' ? `API key ${name}` : who} onClose={() => setOpen(false)}>
-          {user && <UserFacts user={user} />}
-          <h3>Rights</h3>
-          <ul class="plain-list">
-            {listRights(rights).map((right) => (
-              <li key={right}>
-                <strong>{right}</strong> in {rights[right] === 'all' ? 'all queues' : rights[right]?.join(', ')}
-              </li>
-            ))}
-          </ul>
-          {expiresAt !== undefined && (
-            <p class="detail">
-              Session ends: <Time at={expiresAt} />
-            </p>
-          )}
-          {user?.renew && (
-            <p>The grants have changed since you signed in. Signing in again may give you more rights.</p>
-          )}
-          <form method="dialog" class="actions">
-            <button type="submit" class="secondary">
-              Close
-            </button>
-            {user?.renew && <SsoLink>Sign in again</SsoLink>}
-            <SignOutButton />
-          </form>
-        </Dialog>
+  const dialog = (
+    <Dialog title={kind === 'key' ? `API key ${name}` : who}>
+      {user && <UserFacts user={user} />}
+      <h3>Rights</h3>
+      <ul class="plain-list">
+        {listRights(rights).map((right) => (
+          <li key={right}>
+            <strong>{right}</strong> in {rights[right] === 'all' ? 'all queues' : rights[right]?.join(', ')}
+          </li>
+        ))}
+      </ul>
+      {expiresAt !== undefined && (
+        <p class="detail">
+          Session ends: <Time at={expiresAt} />
+        </p>
       )}
-    </>
+      {user?.renew && <p>The grants have changed since you signed in. Signing in again may give you more rights.</p>}
+      <form method="dialog" class="actions">
+        <button type="submit" class="secondary">
+          Close
+        </button>
+        {user?.renew && <SsoLink>Sign in again</SsoLink>}
+        <SignOutButton />
+      </form>
+    </Dialog>
+  );
+  return (
+    <Button class="quiet account" aria-label={`Account: ${who}`} onClick={() => openDialog(dialog)}>
+      {who}
+    </Button>
   );
 }
 
@@ -79,13 +75,7 @@ export function SignOutButton() {
   const [errorText, setErrorText] = useState('');
   return (
     <>
-      <button
-        type="button"
-        class="secondary"
-        onClick={() => signOut().catch((error: Error) => setErrorText(error.message))}
-      >
-        Sign out
-      </button>
+      <Button onClick={() => signOut().catch((error: Error) => setErrorText(error.message))}>Sign out</Button>
       {errorText && (
         <span class="error-text" role="alert">
           {errorText}

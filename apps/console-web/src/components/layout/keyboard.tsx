@@ -1,15 +1,15 @@
 import { address, isFilterName, navigate } from '../../data/address.ts';
 import { togglePause } from '../../data/live.ts';
 import { may, mayOpen } from '../../data/session.ts';
-import { persistentStore, Store, useStore } from '../../data/store.ts';
-import { closeDataTable } from '../charts/chart.tsx';
-import { Close, Dialog } from '../dialogs/dialog.tsx';
+import { persistentStore, useStore } from '../../data/store.ts';
+import { closeDataTable } from '../charts/data-table.tsx';
+import { Checkbox } from '../controls.tsx';
+import { InfoDialog, openDialog } from '../dialogs/dialog.tsx';
 import { zone } from '../text/format.ts';
 import { findTaskHref } from './search.tsx';
 
 /** Single-key shortcuts interfere with speech input, so they can be turned off. */
 const singleKeyShortcuts = persistentStore<'on' | 'off'>('letters', 'on');
-const isHelpOpen = new Store(false);
 
 /** The pages that `g` and a letter open. */
 const PAGES = [
@@ -81,7 +81,7 @@ function capturesKeys(target: HTMLElement): boolean {
 
 /** Runs a shortcut. Returns `false` when the key has none. */
 function runShortcut(key: string): boolean {
-  const page = isAwaitingPage ? PAGES.find(([letter]) => letter === (key === 'n' ? 'o' : key))?.[1] : undefined;
+  const page = isAwaitingPage ? PAGES.find(([letter]) => letter === key)?.[1] : undefined;
   isAwaitingPage = key === 'g' && !isAwaitingPage;
   if (page !== undefined && !mayOpen(page)) return false;
   if (page !== undefined) navigate(page);
@@ -136,15 +136,14 @@ function filterByRow(): void {
 }
 
 export function openHelp(): void {
-  isHelpOpen.set(true);
+  openDialog(<ShortcutHelp />);
 }
 
 /** Lists the keyboard shortcuts. */
-export function ShortcutHelp() {
-  const [isOpen, setting] = [useStore(isHelpOpen), useStore(singleKeyShortcuts)];
-  if (!isOpen) return null;
+function ShortcutHelp() {
+  const setting = useStore(singleKeyShortcuts);
   return (
-    <Dialog title="Keyboard shortcuts" onClose={() => isHelpOpen.set(false)}>
+    <InfoDialog title="Keyboard shortcuts">
       <dl class="shortcuts">
         {listShortcuts().map(([key, description]) => (
           <div key={key}>
@@ -155,15 +154,9 @@ export function ShortcutHelp() {
           </div>
         ))}
       </dl>
-      <label class="choice">
-        <input
-          type="checkbox"
-          checked={setting === 'on'}
-          onChange={() => singleKeyShortcuts.set(setting === 'on' ? 'off' : 'on')}
-        />
+      <Checkbox checked={setting === 'on'} onToggle={(isOn) => singleKeyShortcuts.set(isOn ? 'on' : 'off')}>
         Enable single-key shortcuts
-      </label>
-      <Close />
-    </Dialog>
+      </Checkbox>
+    </InfoDialog>
   );
 }

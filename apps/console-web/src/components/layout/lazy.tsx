@@ -1,6 +1,7 @@
 import type { FunctionComponent } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Store, useStore } from '../../data/store.ts';
+import { Button } from '../controls.tsx';
 import { Loading } from '../text/text.tsx';
 
 /** Wraps a component whose code is downloaded on first use: `lazy(async () => (await import('./a.tsx')).A)`. */
@@ -24,9 +25,7 @@ function LoadFailure() {
   return (
     <p class="error-text" role="alert">
       Cannot load this part of the page. The console is offline or has been upgraded.{' '}
-      <button type="button" class="secondary" onClick={() => location.reload()}>
-        Reload
-      </button>
+      <Button onClick={() => location.reload()}>Reload</Button>
     </p>
   );
 }

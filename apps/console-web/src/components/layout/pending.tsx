@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { RequestError } from '../../data/api.ts';
 import { Store, useStore } from '../../data/store.ts';
 import { type Read, readErrors, reloadReads, type Unready, useListed } from '../../data/use-query.ts';
+import { Button } from '../controls.tsx';
 import { Loading } from '../text/text.tsx';
 
 /** The errors that are shown in place of their data. */
@@ -35,9 +36,7 @@ function ReadError({ text }: { readonly text: string }) {
   return (
     <div class="read-error" role="alert">
       <p class="error-text">{text}</p>
-      <button type="button" class="secondary" onClick={reloadReads}>
-        Try again
-      </button>
+      <Button onClick={reloadReads}>Try again</Button>
     </div>
   );
 }

@@ -5,6 +5,7 @@ import { request } from '../../data/api.ts';
 import { type SignedOut, signIn } from '../../data/session.ts';
 import { shellWord } from '../../data/shell-word.ts';
 import { useStore } from '../../data/store.ts';
+import { toSubmitHandler } from '../controls.tsx';
 import { Copyable } from '../text/text.tsx';
 import { SignOutButton, SsoLink, UserFacts } from './account.tsx';
 
@@ -66,12 +67,8 @@ function KeyForm({ hasLinks, isFocused }: { readonly hasLinks: boolean; readonly
   const field = useRef<HTMLInputElement>(null);
   // Focus the field so that a link can be pasted straight away.
   useLayoutEffect(() => void (isFocused && field.current?.focus()), []);
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
-    void signIn(key);
-  };
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={toSubmitHandler(() => void signIn(key))}>
       {hasLinks && (
         <>
           <p>Sign in with a console link or an API key. To get a link, run:</p>

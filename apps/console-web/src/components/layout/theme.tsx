@@ -1,4 +1,5 @@
 import { persistentStore, useStore } from '../../data/store.ts';
+import { Button } from '../controls.tsx';
 
 const THEMES = ['system', 'light', 'dark'] as const;
 const theme = persistentStore<(typeof THEMES)[number]>('theme', 'system');
@@ -14,8 +15,8 @@ export function Theme() {
   const now = useStore(theme);
   const next = THEMES[(THEMES.indexOf(now) + 1) % THEMES.length] ?? 'system';
   return (
-    <button type="button" class="quiet" onClick={() => theme.set(next)}>
+    <Button class="quiet" onClick={() => theme.set(next)}>
       Theme: {now}
-    </button>
+    </Button>
   );
 }

@@ -1,45 +1,26 @@
-import { useState } from 'preact/hooks';
+import type { Breaker } from '@reeve/sdk';
 import { closeBreaker } from '../../data/changes.ts';
 import { useClusterQuery } from '../../data/use-query.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { GuardedButton } from '../buttons/guarded-button.tsx';
+import { DialogButton } from '../buttons/guarded-button.tsx';
 import { Section } from '../layout/section.tsx';
 import { type Column, LongRows } from '../tables/rows.tsx';
 import { numberText } from '../text/format.ts';
 import { Time } from '../text/text.tsx';
+import { APPLIES_TO } from './rate-limits.tsx';
 
-interface Target {
-  readonly kind: 'handler' | 'key';
-  readonly name: string;
-}
-
-interface OpenState extends Target {
-  readonly since: number;
-  readonly probeAt: number;
-  readonly probe?: object;
-}
-
-interface Breaker extends Target {
-  readonly failures: number;
-  readonly open: readonly OpenState[];
-}
-
-type Row = Target & Partial<OpenState> & Pick<Breaker, 'failures'>;
+type Row = Omit<Breaker, 'open'> & Partial<Breaker['open'][number]>;
 
 /** The circuit breakers, with a row for each handler or key for which one is open. Absent if there are none. */
 export function Breakers() {
   const read = useClusterQuery<{ readonly breakers: readonly Breaker[] }>('/breakers');
-  const [closing, setClosing] = useState<Target>();
   if (read.is !== 'ready' || read.data.breakers.length === 0) return null;
   const rows = read.data.breakers.flatMap(({ open, ...breaker }): readonly Row[] =>
     open.length === 0 ? [breaker] : open.map((one) => ({ ...breaker, ...one })),
   );
   const columns: readonly Column<Row>[] = [
     { head: 'Name', is: 'name', cell: ({ name }) => name },
-    {
-      head: 'Applies to',
-      cell: ({ kind, name }) => (kind === 'key' && !name.includes(':') ? 'each key in the family' : kind),
-    },
+    APPLIES_TO,
     { head: 'Failures', is: 'number', cell: ({ failures }) => numberText(failures) },
     { head: 'State', cell: ({ since }) => (since === undefined ? 'Closed' : 'Open') },
     { head: 'Opened', cell: ({ since }) => since && <Time at={since} /> },
@@ -49,25 +30,27 @@ export function Breakers() {
       is: 'actions',
       cell: (row) =>
         row.since && (
-          <GuardedButton label={`Close breaker: ${row.kind} ${row.name}`} onClick={() => setClosing(row)}>
+          <DialogButton label={`Close breaker: ${row.kind} ${row.name}`} dialog={<CloseDialog {...row} />}>
             Close breaker…
-          </GuardedButton>
+          </DialogButton>
         ),
     },
   ];
   return (
     <Section title="Circuit breakers">
       <LongRows columns={columns} rows={rows} keyOf={({ kind, name }) => `${kind} ${name}`} />
-      {closing && (
-        <ActionDialog
-          title={`Close the circuit breaker of ${closing.kind} ${closing.name}`}
-          verb="Close breaker"
-          change={() => closeBreaker(closing)}
-          onClose={() => setClosing(undefined)}
-        >
-          <p>Its tasks start without waiting for a probe. If they still fail, the breaker opens again.</p>
-        </ActionDialog>
-      )}
     </Section>
+  );
+}
+
+function CloseDialog({ kind, name }: Row) {
+  return (
+    <ActionDialog
+      title={`Close the circuit breaker of ${kind} ${name}`}
+      verb="Close breaker"
+      change={() => closeBreaker({ kind, name })}
+    >
+      <p>Its tasks start without waiting for a probe. If they still fail, the breaker opens again.</p>
+    </ActionDialog>
   );
 }

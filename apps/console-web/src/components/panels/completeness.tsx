@@ -2,12 +2,10 @@ import type { TaskPage } from '@reeve/console/answers';
 import { countText } from '../text/format.ts';
 import { Time } from '../text/text.tsx';
 
+type Coverage = Pick<TaskPage, 'reading' | 'searchedSince' | 'completeTo' | 'incomplete'>;
+
 /** Explains why a list may be incomplete. */
-export function Completeness({
-  of,
-}: {
-  readonly of: Pick<TaskPage, 'reading' | 'searchedSince' | 'completeTo' | 'incomplete'>;
-}) {
+export function Completeness({ of }: { readonly of: Coverage }) {
   const { reading, searchedSince, completeTo, incomplete } = of;
   return (
     <>

@@ -12,10 +12,7 @@ const STATUS_LABELS = {
 
 const COLUMNS: readonly Column<Answer['members'][number]>[] = [
   { head: 'Coordinator', is: 'name', cell: ({ address }) => address },
-  {
-    head: 'Role',
-    cell: ({ role }) => role ?? '–',
-  },
+  { head: 'Role', cell: ({ role }) => role ?? '–' },
   { head: 'Lag', is: 'number', cell: ({ behind }) => (behind === undefined ? '–' : numberText(behind)) },
   {
     head: 'Data',

@@ -18,3 +18,11 @@ export function Facts({ of }: { readonly of: readonly Fact[] }) {
     </dl>
   );
 }
+
+export function FactCard({ of }: { readonly of: readonly Fact[] }) {
+  return (
+    <div class="card">
+      <Facts of={of} />
+    </div>
+  );
+}

@@ -6,11 +6,8 @@ export type FleetSummary = Pick<
   'name' | 'revision' | 'spec' | 'progress' | 'good' | 'failed' | 'problem' | 'failing'
 >;
 
-export function FleetStatus({
-  fleet: { revision, good, failed, failing, problem, progress },
-}: {
-  readonly fleet: FleetSummary;
-}) {
+export function FleetStatus({ fleet }: { readonly fleet: FleetSummary }) {
+  const { revision, good, failed, failing, problem, progress } = fleet;
   if (failed?.revision === revision) return <StatusBadge is="failed" word="Rollout failed" />;
   if (failing !== undefined) return <StatusBadge is="failed" word="Tasks failing" />;
   if (problem !== undefined) return <StatusBadge is="warning" word="Degraded" />;

@@ -1,17 +1,12 @@
 import type { HandlerSummary, TaskGroups } from '@reeve/console/answers';
+import { toQuery } from '../../data/address.ts';
 import { pauseHandler } from '../../data/changes.ts';
 import { useQuery } from '../../data/use-query.ts';
-import { HoldButton, HoldDialog } from '../buttons/hold-button.tsx';
-import { renderKnown } from '../layout/pending.tsx';
+import { HoldButton } from '../buttons/hold-button.tsx';
+import { Section } from '../layout/section.tsx';
 import { countText, holdText, numberText } from '../text/format.ts';
 import { HandlerLink } from '../text/name-links.tsx';
 import { StatusBadge } from '../text/status.tsx';
-
-interface Props {
-  readonly handler: Pick<HandlerSummary, 'handler' | 'paused'>;
-  /** Opens the confirmation dialog. */
-  readonly onConfirm: () => void;
-}
 
 export function HandlerStatus({ handler: { paused, workers } }: { readonly handler: HandlerSummary }) {
   if (paused) return <StatusBadge is="paused" word="Paused" />;
@@ -20,38 +15,30 @@ export function HandlerStatus({ handler: { paused, workers } }: { readonly handl
 }
 
 /** Pauses or resumes a handler. */
-export function PauseHandlerButton({ handler, onConfirm }: Props) {
+export function PauseHandlerButton({ handler }: { readonly handler: Pick<HandlerSummary, 'handler' | 'paused'> }) {
   return (
     <HoldButton
       verb="Pause"
       what={`handler ${handler.handler}`}
       isHeld={handler.paused !== undefined}
-      letter="p"
-      onConfirm={onConfirm}
-      resume={() => pauseHandler(handler, false)}
-    />
+      change={(hold) => pauseHandler(handler, hold)}
+    >
+      <p>No task for this handler starts, in any queue, until you resume it. Running tasks continue.</p>
+      <UnfinishedTasks handler={handler.handler} />
+    </HoldButton>
   );
 }
 
-export function PauseHandlerDialog({ handler, onClose }: { readonly handler: string; readonly onClose: () => void }) {
-  const filter = `handler=${encodeURIComponent(handler)}`;
-  const read = useQuery<TaskGroups>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
-  const countOf = (state: string) =>
-    renderKnown(read, ({ groups }) => numberText(groups.find((group) => group.state === state)?.tasks ?? 0));
+function UnfinishedTasks({ handler }: { readonly handler: string }) {
+  const read = useQuery<TaskGroups>(
+    `/tasks/groups?${toQuery({ by: 'state', state: ['waiting', 'running'], handler })}`,
+  );
+  if (read.is !== 'ready' || read.data.groups.length === 0) return null;
+  const count = (state: string) => numberText(read.data.groups.find((group) => group.state === state)?.tasks ?? 0);
   return (
-    <HoldDialog
-      verb="Pause"
-      what={`handler ${handler}`}
-      hold={(why) => pauseHandler({ handler }, why)}
-      onClose={onClose}
-    >
-      <p>No task for this handler starts, in any queue, until you resume it. Running tasks continue.</p>
-      {read.is === 'ready' && read.data.groups.length > 0 && (
-        <p>
-          Currently {countOf('waiting')} waiting and {countOf('running')} running.
-        </p>
-      )}
-    </HoldDialog>
+    <p>
+      Currently {count('waiting')} waiting and {count('running')} running.
+    </p>
   );
 }
 
@@ -60,8 +47,7 @@ export function PausedHandlers({ handlers }: { readonly handlers: readonly Handl
   const held = handlers.filter(({ paused }) => paused !== undefined);
   if (held.length === 0) return null;
   return (
-    <section aria-labelledby="paused">
-      <h2 id="paused">Paused handlers</h2>
+    <Section title="Paused handlers">
       <ul class="cards">
         {held.map((handler) => (
           <li key={handler.handler}>
@@ -71,12 +57,12 @@ export function PausedHandlers({ handlers }: { readonly handlers: readonly Handl
               </h3>
               <span>{handler.paused && holdText('Paused', handler.paused)}</span>
               <div class="row-actions">
-                <PauseHandlerButton handler={handler} onConfirm={() => {}} />
+                <PauseHandlerButton handler={handler} />
               </div>
             </header>
           </li>
         ))}
       </ul>
-    </section>
+    </Section>
   );
 }

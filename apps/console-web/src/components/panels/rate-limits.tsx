@@ -1,4 +1,5 @@
 import type { TaskGroups } from '@reeve/console/answers';
+import type { RateLimit } from '@reeve/sdk';
 import { defaultBurst } from '@reeve/tasks/rate';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
@@ -8,8 +9,9 @@ import type { RevisedRate } from '../../data/changes.ts';
 import { type RateTarget, setRate } from '../../data/changes.ts';
 import { useQuery } from '../../data/use-query.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { Fields } from '../actions/action-form.tsx';
-import { GuardedButton } from '../buttons/guarded-button.tsx';
+import { DialogButton } from '../buttons/guarded-button.tsx';
+import type { Fields } from '../controls.tsx';
+import { Field, SelectField } from '../controls.tsx';
 import { Section } from '../layout/section.tsx';
 import type { Setting } from '../layout/settings.tsx';
 import { type Column, LongRows } from '../tables/rows.tsx';
@@ -17,44 +19,39 @@ import { numberText } from '../text/format.ts';
 import { HandlerLink, QueueLink } from '../text/name-links.tsx';
 import { Empty } from '../text/text.tsx';
 
-interface RateLimit extends RateTarget, RevisedRate {
-  readonly limit: number;
-  readonly periodMs: number;
-  readonly burst: number;
-}
+type Limit = RateLimit & RevisedRate;
 
 const KIND_LABELS = { key: 'Key or key family', queue: 'Queue', handler: 'Handler' } as const;
 
-/** Loads the rate limits. `edit` opens `dialog` for a target, or for a new limit. */
-function useRateLimits() {
-  const read = useQuery<{ readonly rates: readonly RateLimit[] }>('/rates');
-  const [editing, edit] = useState<RateTarget | 'new'>();
-  const rates = read.is === 'ready' ? read.data.rates : undefined;
-  const dialog = editing && rates && (
-    <RateDialog rates={rates} target={editing === 'new' ? undefined : editing} onClose={() => edit(undefined)} />
-  );
-  return { rates, edit, dialog };
+export const APPLIES_TO: Column<RateTarget> = {
+  head: 'Applies to',
+  cell: ({ kind, name }) => (kind === 'key' && !name.includes(':') ? 'each key in the family' : kind),
+};
+
+function useRateLimits(): readonly Limit[] | undefined {
+  const read = useQuery<{ readonly rates: readonly Limit[] }>('/rates');
+  return read.is === 'ready' ? read.data.rates : undefined;
 }
 
-function findRate(rates: readonly RateLimit[], { kind, name }: RateTarget): RateLimit | undefined {
+function findRate(rates: readonly Limit[], { kind, name }: RateTarget): Limit | undefined {
   return rates.find((one) => one.kind === kind && one.name === name);
 }
 
-function renderButton(target: RateTarget, edit: (target: RateTarget) => void): ComponentChildren {
+function renderButton(target: RateTarget, rates: readonly Limit[]): ComponentChildren {
   return (
-    <GuardedButton
+    <DialogButton
       queues={target.kind === 'queue' ? [target.name] : 'all'}
       label={`Set rate: ${target.kind} ${target.name}`}
-      onClick={() => edit(target)}
+      dialog={<RateDialog rates={rates} target={target} />}
     >
       Set rate…
-    </GuardedButton>
+    </DialogButton>
   );
 }
 
 /** Returns the rate limit of a queue or a handler, with the others that its waiting tasks are under and the button that changes it. */
 export function useRateSetting(target: RateTarget): Setting {
-  const { rates, edit, dialog } = useRateLimits();
+  const rates = useRateLimits();
   const current = rates && findRate(rates, target);
   const by = target.kind === 'queue' ? 'handler' : 'queue';
   const candidates = rates?.filter(({ kind }) => kind === by) ?? [];
@@ -75,35 +72,29 @@ export function useRateSetting(target: RateTarget): Setting {
         </span>
       ))}
     </>,
-    <>
-      {renderButton(target, edit)}
-      {dialog}
-    </>,
+    rates && renderButton(target, rates),
   ];
 }
 
 /** All rate limits of queues, handlers and keys. */
 export function RateLimits() {
-  const { rates, edit, dialog } = useRateLimits();
+  const rates = useRateLimits();
   if (rates === undefined) return null;
-  const columns: readonly Column<RateLimit>[] = [
+  const columns: readonly Column<Limit>[] = [
     { head: 'Name', is: 'name', cell: renderName },
-    {
-      head: 'Applies to',
-      cell: ({ kind, name }) => (kind === 'key' && !name.includes(':') ? 'each key in the family' : kind),
-    },
+    APPLIES_TO,
     { head: 'Rate', is: 'number', cell: ({ rate }) => rate },
     { head: 'Burst', is: 'number', cell: ({ burst }) => numberText(burst) },
-    { head: 'Actions', is: 'actions', cell: (rate) => renderButton(rate, edit) },
+    { head: 'Actions', is: 'actions', cell: (rate) => renderButton(rate, rates) },
   ];
   return (
-    <Section title="Rate limits" actions={<GuardedButton onClick={() => edit('new')}>Add rate limit…</GuardedButton>}>
-      {rates.length === 0 ? (
+    <Section
+      title="Rate limits"
+      actions={<DialogButton dialog={<RateDialog rates={rates} />}>Add rate limit…</DialogButton>}
+    >
+      <LongRows columns={columns} rows={rates} keyOf={({ kind, name }) => `${kind} ${name}`}>
         <Empty title="No queue, handler or key has a rate limit" />
-      ) : (
-        <LongRows columns={columns} rows={rates} keyOf={({ kind, name }) => `${kind} ${name}`} />
-      )}
-      {dialog}
+      </LongRows>
     </Section>
   );
 }
@@ -115,14 +106,12 @@ function renderName({ kind, name }: RateTarget) {
 }
 
 interface DialogProps {
-  readonly rates: readonly RateLimit[];
+  readonly rates: readonly Limit[];
   /** Without a target, the dialog asks for one. */
-  readonly target: RateTarget | undefined;
-  readonly onClose: () => void;
+  readonly target?: RateTarget;
 }
 
-function RateDialog({ rates: current, target, onClose }: DialogProps) {
-  const [rates] = useState(current);
+function RateDialog({ rates, target }: DialogProps) {
   const before = target && findRate(rates, target);
   // A default burst must follow the new rate, so it is not offered as a value.
   const ownBurst = before && before.burst !== defaultBurst(before) ? String(before.burst) : '';
@@ -139,17 +128,21 @@ function RateDialog({ rates: current, target, onClose }: DialogProps) {
       title={target ? `Rate limit for ${target.kind} ${target.name}` : 'Add a rate limit'}
       verb="Save"
       change={change}
-      onClose={onClose}
     >
       {target === undefined && <TargetFields />}
-      <label class="field">
-        Rate, such as 10/s, 100/m or 1000/d.{before && ' Leave empty to remove the limit.'}
-        <input name="rate" required={!before} autocomplete="off" defaultValue={before?.rate} />
-      </label>
-      <label class="field">
-        Burst: how many may start at once. Leave empty for one second's worth.
-        <input name="burst" type="number" min={1} defaultValue={ownBurst} />
-      </label>
+      <Field
+        label={`Rate, such as 10/s, 100/m or 1000/d.${before ? ' Leave empty to remove the limit.' : ''}`}
+        name="rate"
+        required={!before}
+        defaultValue={before?.rate}
+      />
+      <Field
+        label="Burst: how many may start at once. Leave empty for one second's worth."
+        name="burst"
+        type="number"
+        min={1}
+        defaultValue={ownBurst}
+      />
     </ActionDialog>
   );
 }
@@ -158,20 +151,20 @@ function TargetFields() {
   const [kind, setKind] = useState('key');
   return (
     <>
-      <label class="field">
-        Applies to
-        <select name="kind" onChange={({ currentTarget }) => setKind(currentTarget.value)}>
-          {Object.entries(KIND_LABELS).map(([value, label]) => (
-            <option key={value} value={value}>
-              {label}
-            </option>
-          ))}
-        </select>
-      </label>
-      <label class="field">
-        {kind === 'key' ? 'Name: one key such as api:acme, or a family such as api to limit each of its keys' : 'Name'}
-        <input name="name" required autocomplete="off" />
-      </label>
+      <SelectField
+        look="field"
+        label="Applies to"
+        name="kind"
+        options={Object.entries(KIND_LABELS)}
+        onChoose={setKind}
+      />
+      <Field
+        label={
+          kind === 'key' ? 'Name: one key such as api:acme, or a family such as api to limit each of its keys' : 'Name'
+        }
+        name="name"
+        required
+      />
     </>
   );
 }

@@ -1,7 +1,8 @@
 import type { ScheduleReport } from '@reeve/sdk';
 import { pauseSchedule, runSchedule } from '../../data/changes.ts';
 import { ActionButton } from '../actions/action-button.tsx';
-import { GuardedButton } from '../buttons/guarded-button.tsx';
+import { DialogButton } from '../buttons/guarded-button.tsx';
+import { BackfillDialog } from '../dialogs/backfill-dialog.tsx';
 import { durationText } from '../text/format.ts';
 import { StatusBadge } from '../text/status.tsx';
 
@@ -14,12 +15,7 @@ export function ScheduleStatus({ schedule: { paused, next } }: { readonly schedu
   return next.length === 0 ? <StatusBadge is="skipped" word="Ended" /> : <StatusBadge is="delayed" word="Active" />;
 }
 
-interface ScheduleActionsProps {
-  readonly schedule: ScheduleReport;
-  readonly onBackfill: () => void;
-}
-
-export function ScheduleActions({ schedule, onBackfill }: ScheduleActionsProps) {
+export function ScheduleActions({ schedule }: { readonly schedule: ScheduleReport }) {
   const { name, paused } = schedule;
   return (
     <>
@@ -32,9 +28,9 @@ export function ScheduleActions({ schedule, onBackfill }: ScheduleActionsProps) 
       >
         {paused ? 'Resume' : 'Pause'}
       </ActionButton>
-      <GuardedButton onClick={onBackfill} label={`Backfill: ${name}`}>
+      <DialogButton dialog={<BackfillDialog schedule={schedule} />} label={`Backfill: ${name}`}>
         Backfill…
-      </GuardedButton>
+      </DialogButton>
     </>
   );
 }

@@ -1,11 +1,12 @@
 import type { Tenants } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
+import type { TenantWeight } from '@reeve/sdk';
 import { tasksHref } from '../../data/address.ts';
 import { setWeight } from '../../data/changes.ts';
 import { useClusterQuery, useQuery } from '../../data/use-query.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { Fields } from '../actions/action-form.tsx';
-import { GuardedButton } from '../buttons/guarded-button.tsx';
+import { DialogButton } from '../buttons/guarded-button.tsx';
+import type { Fields } from '../controls.tsx';
+import { Field } from '../controls.tsx';
 import { Section } from '../layout/section.tsx';
 import { type Column, LongRows, Rows } from '../tables/rows.tsx';
 import { numberText } from '../text/format.ts';
@@ -13,15 +14,9 @@ import { Count, Empty } from '../text/text.tsx';
 
 const WEIGHT_DEFAULT = 1;
 
-interface Weight {
-  readonly fairnessKey: string;
-  readonly weight: number;
-}
-
-/** Loads the weights. `edit` opens `dialog` for a fairness key; the empty key asks for one. */
+/** Loads the weights, and returns the columns that show and change them. */
 function useWeights() {
-  const read = useClusterQuery<{ readonly weights: readonly Weight[] }>('/weights');
-  const [editing, edit] = useState<string>();
+  const read = useClusterQuery<{ readonly weights: readonly TenantWeight[] }>('/weights');
   const list = read.is === 'ready' ? read.data.weights : undefined;
   const weights = new Map<string | undefined, number>(list?.map((one) => [one.fairnessKey, one.weight]));
   const columns: readonly Column<{ readonly fairnessKey?: string | undefined }>[] = [
@@ -31,24 +26,24 @@ function useWeights() {
       is: 'actions',
       cell: ({ fairnessKey }) =>
         fairnessKey && (
-          <GuardedButton label={`Set weight: ${fairnessKey}`} onClick={() => edit(fairnessKey)}>
+          <DialogButton
+            label={`Set weight: ${fairnessKey}`}
+            dialog={<WeightDialog given={fairnessKey} weights={weights} />}
+          >
             Set weight…
-          </GuardedButton>
+          </DialogButton>
         ),
     },
   ];
-  const dialog = editing !== undefined && list && (
-    <WeightDialog given={editing} weights={weights} onClose={() => edit(undefined)} />
-  );
   // Without the list, every tenant would seem to have the default weight.
-  return { list, columns: list === undefined ? [] : columns, edit, dialog };
+  return { list, weights, columns: list === undefined ? [] : columns };
 }
 
 /** How the tenants share a queue. Renders nothing while no task of the queue has a fairness key. */
 export function QueueTenants({ queue }: { readonly queue: string }) {
   const read = useQuery<Tenants>(`/queues/${encodeURIComponent(queue)}/tenants`);
   const weights = useWeights();
-  if (read.is !== 'ready') return null;
+  if (read.is !== 'ready' || read.data.tenants.every(({ fairnessKey }) => fairnessKey === undefined)) return null;
   const { tenants, others = { running: 0, ready: 0 } } = read.data;
   const total = tenants.reduce((sum, { running }) => sum + running, others.running);
   const columns: readonly Column<Tenants['tenants'][number]>[] = [
@@ -78,27 +73,22 @@ export function QueueTenants({ queue }: { readonly queue: string }) {
     ...weights.columns,
   ];
   return (
-    <>
-      {tenants.some(({ fairnessKey }) => fairnessKey !== undefined) && (
-        <Section title="Tenants">
-          <Rows columns={columns} rows={tenants} keyOf={({ fairnessKey = '' }) => fairnessKey} />
-          {others.running + others.ready > 0 && (
-            <p class="detail below">
-              Other tenants have {numberText(others.running)} running and {numberText(others.ready)} ready.
-            </p>
-          )}
-        </Section>
+    <Section title="Tenants">
+      <Rows columns={columns} rows={tenants} keyOf={({ fairnessKey = '' }) => fairnessKey} />
+      {others.running + others.ready > 0 && (
+        <p class="detail below">
+          Other tenants have {numberText(others.running)} running and {numberText(others.ready)} ready.
+        </p>
       )}
-      {weights.dialog}
-    </>
+    </Section>
   );
 }
 
 /** The weights for fair scheduling, which apply in every queue. */
 export function TenantWeights() {
-  const { list, columns, edit, dialog } = useWeights();
+  const { list, weights, columns } = useWeights();
   if (list === undefined) return null;
-  const name: Column<Weight> = {
+  const name: Column<TenantWeight> = {
     head: 'Fairness key',
     is: 'name',
     cell: ({ fairnessKey }) => (
@@ -108,41 +98,39 @@ export function TenantWeights() {
     ),
   };
   return (
-    <Section title="Tenant weights" actions={<GuardedButton onClick={() => edit('')}>Add weight…</GuardedButton>}>
-      {list.length === 0 ? (
+    <Section
+      title="Tenant weights"
+      actions={<DialogButton dialog={<WeightDialog weights={weights} />}>Add weight…</DialogButton>}
+    >
+      <LongRows columns={[name, ...columns]} rows={list} keyOf={({ fairnessKey }) => fairnessKey}>
         <Empty title="All tenants have the same weight" />
-      ) : (
-        <LongRows columns={[name, ...columns]} rows={list} keyOf={({ fairnessKey }) => fairnessKey} />
-      )}
-      {dialog}
+      </LongRows>
     </Section>
   );
 }
 
 interface DialogProps {
-  readonly given: string;
+  /** Without a fairness key, the dialog asks for one. */
+  readonly given?: string;
   readonly weights: ReadonlyMap<string | undefined, number>;
-  readonly onClose: () => void;
 }
 
-function WeightDialog({ given, weights, onClose }: DialogProps) {
+function WeightDialog({ given = '', weights }: DialogProps) {
   const change = ({ text }: Fields) => {
     const key = given || text('key');
     return setWeight(key, text('weight') !== '' && Number(text('weight')), weights.get(key));
   };
   return (
-    <ActionDialog title={given ? `Weight of ${given}` : 'Add a weight'} verb="Save" change={change} onClose={onClose}>
+    <ActionDialog title={given ? `Weight of ${given}` : 'Add a weight'} verb="Save" change={change}>
       <p>Tenants with waiting tasks share the slots in proportion to their weights, in every queue.</p>
-      {given === '' && (
-        <label class="field">
-          Fairness key
-          <input required pattern=".*\S.*" autocomplete="off" name="key" />
-        </label>
-      )}
-      <label class="field">
-        Weight. Leave empty for the default of 1.
-        <input type="number" step="any" name="weight" defaultValue={weights.get(given)?.toString()} />
-      </label>
+      {given === '' && <Field label="Fairness key" required pattern=".*\S.*" name="key" />}
+      <Field
+        label="Weight. Leave empty for the default of 1."
+        type="number"
+        step="any"
+        name="weight"
+        defaultValue={weights.get(given)?.toString()}
+      />
     </ActionDialog>
   );
 }

@@ -1,8 +1,9 @@
 import type { TokenSummary } from '@reeve/console/answers';
-import { useState } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
 import { handOverToken, revokeToken } from '../../data/changes.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { GuardedButton } from '../buttons/guarded-button.tsx';
+import { DialogButton } from '../buttons/guarded-button.tsx';
+import { Field } from '../controls.tsx';
 import { PersonLink } from '../text/name-links.tsx';
 import { StatusIcon } from '../text/status.tsx';
 import { Time } from '../text/text.tsx';
@@ -10,48 +11,41 @@ import { type Column, Rows } from './rows.tsx';
 
 interface Props {
   readonly keys: readonly TokenSummary[];
-}
-
-interface Opened {
-  readonly dialog: typeof Revoke;
-  readonly name: string;
+  /** Shown in place of an empty table. */
+  readonly children?: ComponentChildren;
 }
 
 /** API keys, which can be handed over and revoked. */
-export function KeyTable({ keys }: Props) {
-  const [opened, open] = useState<Opened>();
+export function KeyTable({ keys, children }: Props) {
   return (
-    <>
-      <Rows columns={listColumns(open)} rows={keys} keyOf={({ name }) => name} />
-      {opened && <opened.dialog name={opened.name} onClose={() => open(undefined)} />}
-    </>
+    <Rows columns={COLUMNS} rows={keys} keyOf={({ name }) => name}>
+      {children}
+    </Rows>
   );
 }
 
-function listColumns(open: (opened: Opened) => void): readonly Column<TokenSummary>[] {
-  return [
-    { head: 'Name', is: 'name', cell: ({ name }) => name },
-    { head: 'Rights', cell: ({ may }) => may.join(', ') },
-    { head: 'Queues', cell: ({ queues }) => queues?.join(', ') ?? 'all' },
-    { head: 'Expires', cell: renderExpiry },
-    { head: 'Last used', cell: ({ usedAt }) => (usedAt === undefined ? 'never' : <Time at={usedAt} />) },
-    { head: 'Owner', cell: renderOwner },
-    {
-      head: 'Actions',
-      is: 'actions',
-      cell: ({ name }) => (
-        <>
-          <GuardedButton needs="admin" label={`Hand over ${name}`} onClick={() => open({ dialog: HandOver, name })}>
-            Hand over…
-          </GuardedButton>
-          <GuardedButton needs="admin" label={`Revoke ${name}`} onClick={() => open({ dialog: Revoke, name })}>
-            Revoke…
-          </GuardedButton>
-        </>
-      ),
-    },
-  ];
-}
+const COLUMNS: readonly Column<TokenSummary>[] = [
+  { head: 'Name', is: 'name', cell: ({ name }) => name },
+  { head: 'Rights', cell: ({ may }) => may.join(', ') },
+  { head: 'Queues', cell: ({ queues }) => queues?.join(', ') ?? 'all' },
+  { head: 'Expires', cell: renderExpiry },
+  { head: 'Last used', cell: ({ usedAt }) => (usedAt === undefined ? 'never' : <Time at={usedAt} />) },
+  { head: 'Owner', cell: renderOwner },
+  {
+    head: 'Actions',
+    is: 'actions',
+    cell: ({ name }) => (
+      <>
+        <DialogButton needs="admin" label={`Hand over ${name}`} dialog={<HandOver name={name} />}>
+          Hand over…
+        </DialogButton>
+        <DialogButton needs="admin" label={`Revoke ${name}`} dialog={<Revoke name={name} />}>
+          Revoke…
+        </DialogButton>
+      </>
+    ),
+  },
+];
 
 function renderOwner({ owner, createdBy }: TokenSummary) {
   return (
@@ -72,32 +66,23 @@ function renderExpiry({ expiresAt }: TokenSummary) {
   );
 }
 
-interface DialogProps {
-  readonly name: string;
-  readonly onClose: () => void;
-}
-
-function Revoke({ name, onClose }: DialogProps) {
+function Revoke({ name }: Pick<TokenSummary, 'name'>) {
   return (
-    <ActionDialog title={`Revoke ${name}?`} verb="Revoke" change={() => revokeToken(name)} onClose={onClose}>
+    <ActionDialog title={`Revoke ${name}?`} verb="Revoke" change={() => revokeToken(name)}>
       <p>Requests that use this API key will be rejected. This cannot be undone.</p>
     </ActionDialog>
   );
 }
 
-function HandOver({ name, onClose }: DialogProps) {
+function HandOver({ name }: Pick<TokenSummary, 'name'>) {
   return (
     <ActionDialog
       title={`Hand over ${name}`}
       verb="Hand over"
       change={({ text }) => handOverToken(name, text('owner'))}
-      onClose={onClose}
     >
       <p>The key will end with the access of its new owner. Its secret stays the same, so replace it soon.</p>
-      <label class="field">
-        New owner
-        <input name="owner" required autocomplete="off" placeholder="grace@example.com" />
-      </label>
+      <Field label="New owner" name="owner" required placeholder="grace@example.com" />
     </ActionDialog>
   );
 }

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { Button } from '../controls.tsx';
 import { numberText } from '../text/format.ts';
 
 const ROWS_PER_STEP = 100;
@@ -16,10 +17,13 @@ interface Props<Row> {
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;
+  /** Shown in place of an empty table. */
+  readonly children?: ComponentChildren;
 }
 
 /** A table whose rows become blocks on small screens. */
-export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
+export function Rows<Row>({ columns, rows, keyOf, children }: Props<Row>) {
+  if (rows.length === 0 && children) return <>{children}</>;
   return (
     <div class="rows-frame">
       <table class="rows">
@@ -66,9 +70,9 @@ export function LongRows<Row>({ rows, ...rest }: Props<Row>) {
       <Rows {...rest} rows={rows.slice(0, shown)} />
       {rows.length > shown && (
         <p class="bar">
-          <button type="button" class="secondary" onClick={() => setShown(shown + ROWS_PER_STEP)}>
+          <Button onClick={() => setShown(shown + ROWS_PER_STEP)}>
             Show more ({numberText(rows.length - shown)} left)
-          </button>
+          </Button>
         </p>
       )}
     </>

@@ -13,6 +13,18 @@ import type { Selection } from './use-selection.ts';
 /** Maximum number of tags per row. */
 const TAGS_SHOWN = 2;
 
+/** The heading and the class of each column. */
+const HEADS = [
+  ['Id', 'id'],
+  ['Task'],
+  ['Tags', 'tagged'],
+  ['Status', 'status'],
+  ['Queue', 'queue'],
+  ['Attempts', 'number attempts'],
+  ['Run time', 'number'],
+  ['Submitted', 'number'],
+];
+
 interface Props {
   readonly tasks: readonly TaskSummary[];
   /** The current filter, which tag links extend. */
@@ -37,30 +49,11 @@ export function TaskTable({ tasks, filter, selection: offered }: Props) {
               <Checkbox taskIds={taskIds} selection={selection} label="Select all tasks on this page" />
             </th>
           )}
-          <th scope="col" class="id">
-            Id
-          </th>
-          <th scope="col">Task</th>
-          {haveTags && (
-            <th scope="col" class="tagged">
-              Tags
+          {HEADS.filter(([head]) => haveTags || head !== 'Tags').map(([head, look]) => (
+            <th key={head} scope="col" class={look}>
+              {head}
             </th>
-          )}
-          <th scope="col" class="status">
-            Status
-          </th>
-          <th scope="col" class="queue">
-            Queue
-          </th>
-          <th scope="col" class="number attempts">
-            Attempts
-          </th>
-          <th scope="col" class="number">
-            Run time
-          </th>
-          <th scope="col" class="number">
-            Submitted
-          </th>
+          ))}
         </tr>
       </thead>
       <tbody>

@@ -1,9 +1,14 @@
-import { persistentStore } from '../../data/store.ts';
+import { persistentStore, useStore } from '../../data/store.ts';
 
 export { formatDuration as durationText } from '@reeve/base/units';
 
 /** Whether times are shown in the browser's time zone or in UTC. */
 export const zone = persistentStore<'local' | 'utc'>('zone', 'local');
+
+/** Returns the `timeZone` option for the times of the page. */
+export function useTimeZone(): 'UTC' | undefined {
+  return useStore(zone) === 'utc' ? 'UTC' : undefined;
+}
 
 const exact = new Intl.NumberFormat('en');
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });

@@ -1,5 +1,6 @@
 import { formatValue, outlineValue, type ValueBranch } from '@reeve/tasks/value-text';
 import { useState } from 'preact/hooks';
+import { Button } from '../controls.tsx';
 import { countText, numberText } from './format.ts';
 import { escapeControls } from './terminal-text.ts';
 import { CopyButton } from './text.tsx';
@@ -56,9 +57,9 @@ function Leaf({ value }: Pick<ValueProps, 'value'>) {
         {isCut ? `${text.slice(0, STRING_MAX)}…` : text}
       </span>
       {isCut && (
-        <button type="button" class="quiet" onClick={() => setWhole(true)}>
+        <Button class="quiet" onClick={() => setWhole(true)}>
           Show all {numberText((typeof value === 'string' ? value : text).length)} characters
-        </button>
+        </Button>
       )}
     </>
   );
@@ -83,9 +84,9 @@ function Branch({ label, branch, depth }: Omit<ValueProps, 'value'> & { readonly
             <Value key={entry.label || at} label={entry.label} value={entry.value} depth={depth + 1} />
           ))}
           {entries.length > shown && (
-            <button type="button" class="quiet" onClick={() => setShown(shown + ENTRIES_PER_PAGE)}>
+            <Button class="quiet" onClick={() => setShown(shown + ENTRIES_PER_PAGE)}>
               Show more ({numberText(entries.length - shown)} remaining)
-            </button>
+            </Button>
           )}
         </div>
       )}

@@ -26,6 +26,7 @@ export const QueueLink = createLink('/queues');
 export const HandlerLink = createLink('/handlers');
 export const WorkerLink = createLink('/workers');
 export const ScheduleLink = createLink('/schedules');
+export const PersonLink = createLink('/access');
 export const FleetLink = createLink('/fleets');
 
 interface ListProps {
@@ -48,10 +49,4 @@ export function NameLinks({ names, link: Link, most = NAMES_SHOWN }: ListProps) 
       {names.length > most && <li class="detail">and {numberText(names.length - most)} more</li>}
     </ul>
   );
-}
-
-/** Only an administrator can open the page of a person. */
-export function PersonLink({ name }: { readonly name: string }) {
-  const href = `/access/${encodeURIComponent(name)}`;
-  return mayOpen(href) ? <a href={href}>{name}</a> : <span>{name}</span>;
 }

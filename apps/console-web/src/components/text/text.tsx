@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useNow } from '../../data/clock.ts';
 import { useStore } from '../../data/store.ts';
+import { Button } from '../controls.tsx';
 import { durationText, numberText, shortNumber, timeText, zone } from './format.ts';
 import { parseTerminalText } from './terminal-text.ts';
 
@@ -90,14 +91,13 @@ export function CopyButton({ text, what }: CopyProps) {
     setTimeout(() => setCopied(false), 1_500);
   };
   return (
-    <button
-      type="button"
+    <Button
       class="quiet"
       aria-label={what && `${isCopied ? 'Copied' : 'Copy'} ${what}`}
       onClick={({ currentTarget }) => void copy(currentTarget.previousElementSibling)}
     >
       {isCopied ? 'Copied' : 'Copy'}
-    </button>
+    </Button>
   );
 }
 
@@ -153,4 +153,22 @@ export function Empty({ title, children }: { readonly title: string; readonly ch
 /** A loading indicator. The style sheet delays it, so it appears only when loading is slow. */
 export function Loading() {
   return <p class="loading">Loading…</p>;
+}
+
+/** Stays scrolled to the end unless the user has scrolled up. */
+export function LogTail({ text, ...look }: { readonly text: string; readonly class?: string }) {
+  const block = useRef<HTMLPreElement>(null);
+  const isAtEnd = useRef(true);
+  useLayoutEffect(() => {
+    if (isAtEnd.current) block.current?.scrollTo(0, block.current.scrollHeight);
+  }, [text]);
+  const onScroll = ({ currentTarget }: { readonly currentTarget: HTMLElement }) => {
+    isAtEnd.current = currentTarget.scrollHeight - currentTarget.scrollTop - currentTarget.clientHeight < 8;
+  };
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
+    <pre {...look} ref={block} tabIndex={0} onScroll={onScroll}>
+      <TerminalText text={text} />
+    </pre>
+  );
 }

@@ -1,6 +1,6 @@
 import type { WorkflowReport } from '@reeve/console/answers';
 import type { TaskChildren } from '@reeve/console/run-answers';
-import type { BlobReference, FailedTry, TaskReport } from '@reeve/sdk';
+import type { BlobReference, FailedTry, PendingSignal, TaskReport } from '@reeve/sdk';
 import {
   type JournalEntry,
   listEntryReleases,
@@ -17,15 +17,6 @@ import { type Status, type StatusFields, statusOf } from '../../data/task-status
 export interface Period {
   readonly from: number;
   readonly to?: number | undefined;
-}
-
-/** A signal that the task has not consumed yet. */
-interface PendingSignal {
-  readonly name: string;
-  readonly payload?: unknown;
-  readonly payloadBlob?: BlobReference | undefined;
-  readonly by?: string | undefined;
-  readonly sentAt: number;
 }
 
 /** The response of `GET /tasks/{id}/steps`. */

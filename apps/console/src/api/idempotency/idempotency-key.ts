@@ -5,12 +5,10 @@ import { getSession, SubmittedTask } from '@reeve/sdk/following';
 import { buildSpec, isSameTask, LargeValues, withWorkflowVersion } from '@reeve/sdk/requests';
 import { TaskStore } from '@reeve/task-store';
 import { IDEMPOTENCY_KEY_PREFIX, isTaskId, newTaskId } from '@reeve/tasks';
-import { ApiError } from '../api-error.ts';
+import { invalidArgument } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import type { RequestContext } from '../route.ts';
 import { IDEMPOTENCY_MS } from './idempotency-store.ts';
-
-type Context = RequestContext<unknown, unknown>;
 
 const KEY = /^[ -~]{1,255}$/;
 
@@ -26,12 +24,12 @@ export const SUBMIT_KEY_HEADER = {
 };
 
 /** Returns the request's key without the quotes of a structured header. @throws ApiError `invalid_argument` */
-function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | undefined {
+function readKey({ idempotencyKey }: Pick<RequestContext, 'idempotencyKey'>): string | undefined {
   const key = idempotencyKey?.trim().replace(/^"(.*)"$/, '$1');
   if (key === undefined || KEY.test(key)) return key;
   const advice = 'Use a random UUID, such as 8e03978e-40d5-43e8-bc93-6894a57f9324.';
   const message = `Invalid Idempotency-Key "${excerpt(key)}": expected 1 to 255 ASCII characters.`;
-  throw new ApiError({ code: 'invalid_argument', advice }, message);
+  throw invalidArgument(message, advice);
 }
 
 /**
@@ -39,23 +37,20 @@ function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | 
  *
  * @throws ApiError `invalid_argument`
  */
-export function withKey(context: Context, request: TaskRequest): TaskRequest {
+export function withKey(context: RequestContext, request: TaskRequest): TaskRequest {
   const key = readKey(context);
   if (key === undefined) return request;
   const id = key.toLowerCase();
   if (isTaskId(id)) return { id, ...request };
   if (hasOwnKey(request)) {
     const advice = 'Use a UUIDv7 as the Idempotency-Key. It becomes the task id.';
-    throw new ApiError(
-      { code: 'invalid_argument', advice },
-      'A task with "unique" or "debounce" requires a UUIDv7 as its Idempotency-Key.',
-    );
+    throw invalidArgument('A task with "unique" or "debounce" requires a UUIDv7 as its Idempotency-Key.', advice);
   }
   return withDeduplicationKey(request, `${IDEMPOTENCY_KEY_PREFIX}of ${context.caller.id}: ${key}`);
 }
 
 /** Returns the function that applies the key to each line of a batch. @throws ApiError `invalid_argument` */
-export function keyLines(context: Context): (request: TaskRequest, line: number) => Promise<TaskRequest> {
+export function keyLines(context: RequestContext): (request: TaskRequest, line: number) => Promise<TaskRequest> {
   const key = readKey(context);
   let firstUse: Promise<number> | undefined;
   return async (request, line) => {
@@ -70,7 +65,7 @@ export function keyLines(context: Context): (request: TaskRequest, line: number)
 
 /** Gives each task of a batch an id that is the same on every try, if the request has a key. */
 export async function withDerivedIds(
-  context: Context,
+  context: RequestContext,
   requests: readonly TaskRequest[],
 ): Promise<readonly TaskRequest[]> {
   const key = scopedKey(context);
@@ -83,7 +78,11 @@ export async function withDerivedIds(
 }
 
 /** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
-export async function requireSame({ state, signal }: Context, request: TaskRequest, taskId: TaskId): Promise<void> {
+export async function requireSame(
+  { state, signal }: RequestContext,
+  request: TaskRequest,
+  taskId: TaskId,
+): Promise<void> {
   const { connection, layout } = getSession(state.reeve);
   const [stored] = await connection.run(
     (client, options) => new TaskStore(client, layout).readSpecs([taskId], options),
@@ -92,14 +91,8 @@ export async function requireSame({ state, signal }: Context, request: TaskReque
     },
   );
   if (stored?.kind !== 'found') return;
-  if (
-    await isSameTask(
-      [stored.value, buildSpec(withWorkflowVersion(request), 0)],
-      LargeValues.of({ connection, layout }),
-      { signal },
-    )
-  )
-    return;
+  const spec = buildSpec(withWorkflowVersion(request), 0);
+  if (await isSameTask([stored.value, spec], LargeValues.of({ connection, layout }), { signal })) return;
   const advice = 'Use a new Idempotency-Key for each distinct request.';
   const message = `This Idempotency-Key was already used for a different task: ${taskId}.`;
   throw new ReeveError({ code: 'task_exists', taskId, advice }, message);
@@ -110,7 +103,7 @@ export async function requireSame({ state, signal }: Context, request: TaskReque
  * same on every try, which covers concurrent duplicates and a crash before the response is stored.
  */
 export async function runOnce(
-  context: Context,
+  context: RequestContext,
   operation: (taskId?: TaskId) => Promise<Readonly<Record<string, unknown>>>,
 ): Promise<object> {
   const key = scopedKey(context);
@@ -127,7 +120,7 @@ export async function runOnce(
 }
 
 /** Returns when the request's key was first used, or the current time if it has none. */
-export async function readFirstUse(context: Context): Promise<number> {
+export async function readFirstUse(context: RequestContext): Promise<number> {
   const key = scopedKey(context);
   if (key === undefined) return Date.now();
   return (await context.state.idempotency.claim(key, JSON.stringify(context.body ?? null), Date.now())).at;
@@ -137,7 +130,7 @@ export async function readFirstUse(context: Context): Promise<number> {
  * Derives the secret of a new API key, so that a retry can return it although only its hash is stored. The creation time
  * is an input, so a revoked key never comes back. Returns `undefined` for a request without a key.
  */
-export function deriveApiKey(context: Context, createdAt: number): string | undefined {
+export function deriveApiKey(context: RequestContext, createdAt: number): string | undefined {
   const key = scopedKey(context);
   if (key === undefined) return undefined;
   const input = JSON.stringify(['api key', key, context.body, createdAt]);
@@ -145,7 +138,7 @@ export function deriveApiKey(context: Context, createdAt: number): string | unde
 }
 
 /** Identifies a key together with its caller and its target. */
-export function scopedKey(context: Context): string | undefined {
+export function scopedKey(context: RequestContext): string | undefined {
   const key = readKey(context);
   return key && JSON.stringify([context.caller.id, context.operationId, context.params, key]);
 }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import { chunk, codeOf, ignoreCodes, type Logger, messageOf, tryParseJson } from '@reeve/base';
+import { chunk, ignoreCodes, type Logger, messageOf, tryParseJson } from '@reeve/base';
 import { type Coordination, readMany } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import * as z from 'zod';
-import { ApiError } from '../api-error.ts';
+import { encodeRecord } from '../../records.ts';
+import { ApiError, invalidArgument } from '../api-error.ts';
 
 /** How long an `Idempotency-Key` is remembered. */
 export const IDEMPOTENCY_MS = 24 * 3_600_000;
@@ -14,6 +15,9 @@ const RECORDS_MAX = 20_000;
 const SWEEP_INTERVAL_MS = 10 * 60_000;
 const SWEEP_BATCH_SIZE = 500;
 const TIMEOUT_MS = 10_000;
+
+/** A concurrent request or another console has made the same change. */
+const ignoreConflict = ignoreCodes('node_exists', 'bad_version', 'no_node');
 
 const record = z.object({
   v: z.literal(1),
@@ -51,10 +55,7 @@ export class IdempotencyStore {
     const known = await this.#withClient((client, directory) => claimRecord(client, { directory, key, fresh }));
     if (known.request === fresh.request) return known;
     const advice = 'Use a new Idempotency-Key for each distinct request.';
-    throw new ApiError(
-      { code: 'invalid_argument', advice },
-      'This Idempotency-Key was already used for a different request.',
-    );
+    throw invalidArgument('This Idempotency-Key was already used for a different request.', advice);
   }
 
   /** Whether a key has been claimed. */
@@ -69,7 +70,9 @@ export class IdempotencyStore {
 
   /** Stores the response to replay for a claimed key. */
   async complete(key: string, completed: IdempotencyRecord): Promise<void> {
-    await this.#withClient((client, directory) => client.setData(`${directory}/${shortHash(key)}`, encode(completed)));
+    await this.#withClient((client, directory) =>
+      client.setData(`${directory}/${shortHash(key)}`, encodeRecord(completed)),
+    );
   }
 
   #sweepSoon(now: number): void {
@@ -101,12 +104,12 @@ async function claimRecord(client: Coordination, { directory, key, fresh }: Clai
       const message = `More than ${RECORDS_MAX} idempotency keys were used in 24 hours.`;
       throw new ApiError({ code: 'too_many_requests', retryAfter: 60 }, message);
     }
-    await createUnder(client, path, { data: encode(fresh), mode: 'persistent' }).catch(ignoreConflict);
+    await createUnder(client, path, { data: encodeRecord(fresh), mode: 'persistent' }).catch(ignoreConflict);
   }
   const { data, stat } = await client.getData(path);
   const known = decode(data);
   if (known !== undefined && !isExpired(known, fresh.at)) return known;
-  await client.setData(path, encode(fresh), { version: stat.version }).catch(ignoreConflict);
+  await client.setData(path, encodeRecord(fresh), { version: stat.version }).catch(ignoreConflict);
   return decode((await client.getData(path)).data) ?? fresh;
 }
 
@@ -125,21 +128,12 @@ async function deleteExpired(client: Coordination, directory: string, now: numbe
   }
 }
 
-/** A concurrent request or another console has made the same change. */
-function ignoreConflict(error: unknown): void {
-  if (!['node_exists', 'bad_version', 'no_node'].includes(codeOf(error) ?? '')) throw error;
-}
-
 function isExpired({ at }: IdempotencyRecord, now: number): boolean {
   return now - at > IDEMPOTENCY_MS;
 }
 
 function shortHash(text: string): string {
   return createHash('sha256').update(text).digest().toString('base64url', 0, 16);
-}
-
-function encode(value: IdempotencyRecord): Buffer {
-  return Buffer.from(JSON.stringify(value));
 }
 
 function decode(data: Uint8Array | null): IdempotencyRecord | undefined {

@@ -9,9 +9,10 @@ import {
   parseAuditPosition,
 } from '@reeve/tasks/audit';
 import * as z from 'zod';
-import { ApiError } from '../api-error.ts';
+import { invalidArgument } from '../api-error.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, route } from '../route.ts';
+import { countParameter } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 
@@ -35,7 +36,7 @@ function anyOf<Value extends string>(values: readonly Value[]) {
 }
 
 const name = z.string().trim().min(1).max(500).optional();
-const count = z.coerce.number().int().min(1).max(AUDIT_LIMIT_MAX).optional();
+const count = countParameter(AUDIT_LIMIT_MAX).optional();
 
 const query = z.strictObject({
   since: filterFields.since.describe('Only entries at or after this time.'),
@@ -70,7 +71,7 @@ export const AUDIT_ROUTE: ApiRoute = route({
   run: async (context) => {
     const { limit, before, perCategory, ...filter } = context.query;
     if (perCategory !== undefined && (limit ?? before) !== undefined)
-      throw new ApiError({ code: 'invalid_argument' }, '"perCategory" cannot be combined with "limit" or "before".');
+      throw invalidArgument('"perCategory" cannot be combined with "limit" or "before".');
     const isBare = Object.values(context.query).every((value) => value === undefined);
     const page = { limit: limit ?? LIMIT, before: before === undefined ? undefined : parseAuditPosition(before) };
     const asked = { ...filter, ...(perCategory === undefined ? page : { limit: perCategory, perCategory: true }) };

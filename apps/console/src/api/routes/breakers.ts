@@ -1,13 +1,6 @@
-import {
-  checkBreakerPolicy,
-  checkBreakerTarget,
-  closeBreaker,
-  getSession,
-  removeBreaker,
-  setBreaker,
-} from '@reeve/sdk/following';
+import { checkBreakerPolicy, checkBreakerTarget, closeBreaker, removeBreaker, setBreaker } from '@reeve/sdk/following';
 import * as z from 'zod';
-import { formatAuthor } from '../../auth/caller.ts';
+import { changeSettings } from '../change-settings.ts';
 import { type ApiRoute, route } from '../route.ts';
 
 const target = { kind: z.enum(['handler', 'key']), name: z.string() };
@@ -47,12 +40,14 @@ export const BREAKER_ROUTES: readonly ApiRoute[] = [
     }),
     response: breaker,
     about: ({ params, body }) => ({ ...params, ...body }),
-    run: async ({ state, caller, params, body, signal }) => {
+    run: async (context) => {
+      const { params, body } = context;
       const policy = checkBreakerPolicy({ ...body, backoff: body.backoffMs, backoffMax: body.backoffMaxMs });
-      const change = { target: checkBreakerTarget(params), policy, by: formatAuthor(caller) };
-      const { connection, layout } = getSession(state.reeve);
-      await connection.run((client, request) => setBreaker(client, layout, { ...change, ...request }), { signal });
-      return { ...change.target, ...policy };
+      const target = checkBreakerTarget(params);
+      await changeSettings(context, (client, layout, change) =>
+        setBreaker(client, layout, { ...change, target, policy }),
+      );
+      return { ...target, ...policy };
     },
   }),
   route({
@@ -63,16 +58,11 @@ export const BREAKER_ROUTES: readonly ApiRoute[] = [
     summary: 'Close a circuit breaker without waiting for a probe',
     body: z.strictObject({}),
     response: z.object({ ...target, closed: z.int().describe('How many were open. A key family may have several.') }),
-    run: async ({ state, params, signal }) => {
-      const target = checkBreakerTarget(params);
-      const { connection, layout } = getSession(state.reeve);
-      const closed = await connection.run((client, request) => closeBreaker(client, layout, { target, ...request }), {
-        signal,
-      });
-      state.caches.membership.expire();
-      state.overview.expire();
-      return { ...target, closed };
-    },
+    run: (context) =>
+      changeSettings(context, async (client, layout, { by: _, ...request }) => {
+        const target = checkBreakerTarget(context.params);
+        return { ...target, closed: await closeBreaker(client, layout, { ...request, target }) };
+      }),
   }),
   route({
     method: 'DELETE',
@@ -82,14 +72,10 @@ export const BREAKER_ROUTES: readonly ApiRoute[] = [
     summary: 'Remove a circuit breaker',
     description: 'A key then has that of its family.',
     response: z.object({ ...target, removed: z.boolean().describe('False if there was no such breaker.') }),
-    run: async ({ state, caller, params, signal }) => {
-      const change = { target: checkBreakerTarget(params), by: formatAuthor(caller) };
-      const { connection, layout } = getSession(state.reeve);
-      const removed = await connection.run(
-        (client, request) => removeBreaker(client, layout, { ...change, ...request }),
-        { signal },
-      );
-      return { ...change.target, removed };
-    },
+    run: (context) =>
+      changeSettings(context, async (client, layout, change) => {
+        const target = checkBreakerTarget(context.params);
+        return { ...target, removed: await removeBreaker(client, layout, { ...change, target }) };
+      }),
   }),
 ];

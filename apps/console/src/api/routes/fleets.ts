@@ -16,6 +16,7 @@ import { FleetStore, fetchFromHost, type StoredFleet, type StoredHost } from '@r
 import * as z from 'zod';
 import { type Caller, formatAuthor } from '../../auth/caller.ts';
 import { redactFleetLogs, redactFleetSpec } from '../../auth/redaction.ts';
+import { bindStore } from '../../bind-store.ts';
 import { countWorkerOutcomes, findFailing, type WorkerOutcomes } from '../../overview/fleet-failures.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
@@ -23,6 +24,7 @@ import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { requireRevision } from '../revision.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
 import * as responses from '../schemas/fleet-responses.ts';
+import { countParameter } from '../schemas/request-fields.ts';
 import { fleets as fleetList } from '../schemas/responses.ts';
 
 const WORKERS_MAX = 99_999;
@@ -56,7 +58,7 @@ const scaleRequest = z.strictObject({
 
 const logQuery = z.strictObject({
   worker: z.string().min(1).describe('Name of the worker.'),
-  lines: z.coerce.number().int().min(1).max(LINES_MAX).default(200).describe('Number of lines from the end.'),
+  lines: countParameter(LINES_MAX).default(200).describe('Number of lines from the end.'),
 });
 
 export const FLEET_ROUTES: readonly ApiRoute[] = [
@@ -144,7 +146,7 @@ export const FLEET_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-function readOutcomes(context: RequestContext<unknown, unknown>): Promise<WorkerOutcomes> {
+function readOutcomes(context: RequestContext): Promise<WorkerOutcomes> {
   return readShared(context, 'worker outcomes', async () => countWorkerOutcomes(context.state.index, Date.now()));
 }
 
@@ -171,7 +173,7 @@ function summarizeFleet(
 }
 
 /** @throws ApiError `not_found` */
-async function findFleet({ state, params: { name = '' } }: RequestContext<unknown, unknown>) {
+async function findFleet({ state, params: { name = '' } }: RequestContext) {
   const { fleets, hosts } = (await state.caches.fleets.get()).value;
   const fleet = fleets.find((one) => one.name === name);
   if (fleet === undefined) throw fleetNotFound(name);
@@ -194,7 +196,6 @@ async function revise(
   }: RequestContext<unknown, Omit<z.infer<typeof scaleRequest>, 'workers'>>,
   change: (record: FleetRecord) => Pick<FleetRevision, 'spec' | 'isRollback'>,
 ): Promise<z.infer<typeof responses.revisedFleet>> {
-  const { connection, layout } = getSession(state.reeve);
   let current = 0;
   const plan = (fleet: Fleet | undefined) => {
     if (fleet === undefined) throw fleetNotFound(name);
@@ -204,7 +205,7 @@ async function revise(
     requireRevision('fleet', body.revision, current);
     return { ...changed, author: formatAuthor(caller), ...(body.comment && { comment: body.comment }) };
   };
-  const added = await connection.run((client) => new Fleets(client, layout.root).revise(name, plan), { signal });
+  const added = await bindStore(state.reeve, Fleets, { signal })((fleets) => fleets.revise(name, plan));
   state.caches.fleets.expire();
   return { name, revision: added ?? current };
 }
@@ -220,8 +221,7 @@ async function readLog(context: RequestContext<z.infer<typeof logQuery>, undefin
     const advice = `GET /api/v1/fleets/${fleet.name} lists its workers.`;
     throw new ApiError({ code: 'not_found', advice }, `Fleet ${fleet.name} has no worker "${excerpt(worker)}".`);
   }
-  const { connection, layout } = getSession(context.state.reeve);
-  const token = await connection.run((client) => new FleetStore(client, layout.root).token(), {});
+  const token = await bindStore(context.state.reeve, FleetStore)((store) => store.token());
   const unavailable = (reason: string) =>
     new ApiError(
       { code: 'worker_gone', advice: `Check that the console can reach the agent at ${agent.address}.` },
@@ -230,7 +230,7 @@ async function readLog(context: RequestContext<z.infer<typeof logQuery>, undefin
   const fail = (error: unknown) => Promise.reject(unavailable(messageOf(error)));
   const response = await fetchFromHost(`${agent.address}/logs/${encodeURIComponent(worker)}?lines=${lines}`, {
     token: token ?? '',
-    tls: connection.tls,
+    tls: getSession(context.state.reeve).connection.tls,
     signal: timeoutSignal(LOG_TIMEOUT_MS),
   }).catch(fail);
   const text = await response.text().catch(fail);

@@ -1,8 +1,8 @@
-import { getSession, handlersOf, pauseTasks, readHandlerPauses, resumeTasks } from '@reeve/sdk/following';
+import { handlersOf, pauseTasks, readHandlerPauses, resumeTasks } from '@reeve/sdk/following';
 import * as z from 'zod';
-import { formatAuthor } from '../../auth/caller.ts';
+import { changeSettings } from '../change-settings.ts';
 import { type ApiRoute, route } from '../route.ts';
-import { pausedField } from '../schemas/paused-field.ts';
+import { pausedField } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 
 const settings = z.strictObject({ paused: pausedField });
@@ -30,21 +30,13 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
     body: settings,
     response: responses.handlerSettings,
     about: ({ params: { name }, body }) => ({ handler: name, ...body }),
-    run: async ({ state, caller, params: { name: handler = '' }, body: { paused }, signal }) => {
-      const { connection, layout } = getSession(state.reeve);
-      const updated = await connection.run(
-        async (client, request) => {
-          const change = { of: { handler }, by: formatAuthor(caller), ...request };
-          if (paused === false) await resumeTasks(client, layout, change);
-          else await pauseTasks(client, layout, { ...change, reason: paused.reason });
-          const pause = (await readHandlerPauses(client, layout, request)).get(handler);
-          return { handler, ...(pause && { paused: pause }) };
-        },
-        { signal },
-      );
-      state.caches.membership.expire();
-      state.overview.expire();
-      return updated;
-    },
+    run: (context) =>
+      changeSettings(context, async (client, layout, change) => {
+        const { name: handler = '' } = context.params;
+        const { paused } = context.body;
+        if (paused === false) await resumeTasks(client, layout, { ...change, of: { handler } });
+        else await pauseTasks(client, layout, { ...change, of: { handler }, reason: paused.reason });
+        return { handler, paused: (await readHandlerPauses(client, layout, change)).get(handler) };
+      }),
   }),
 ];

@@ -1,11 +1,11 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type HostDrain, isHostName } from '@reeve/fleets';
 import { Fleets } from '@reeve/operations/fleets/fleets';
-import { getSession } from '@reeve/sdk/following';
 import type { Layout } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
+import { changeSettings } from '../change-settings.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/responses.ts';
@@ -26,7 +26,7 @@ const settings = z.strictObject({
       ],
       DRAIN_RULE,
     )
-    .meta({ description: 'An object drains the host; false resumes it.' }),
+    .describe('An object drains the host; false resumes it.'),
 });
 
 export const HOST_ROUTES: readonly ApiRoute[] = [
@@ -40,14 +40,12 @@ export const HOST_ROUTES: readonly ApiRoute[] = [
     body: settings,
     response: responses.hostSettings,
     about: ({ params: { name }, body }) => ({ host: name, ...body }),
-    run: async ({ state, caller, params: { name: host = '' }, body: { drain: requested }, signal }) => {
-      const drain = requested === false ? undefined : buildDrain(requested, formatAuthor(caller));
-      const { connection, layout } = getSession(state.reeve);
-      await connection.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
-      state.caches.membership.expire();
-      state.caches.fleets.expire();
-      state.overview.expire();
-      return { host, ...(drain && { drain }) };
+    run: async (context) => {
+      const { caller, params, body } = context;
+      const { name: host = '' } = params;
+      const drain = body.drain === false ? undefined : buildDrain(body.drain, formatAuthor(caller));
+      await changeSettings(context, (client, layout, request) => drainHost({ client, layout, request }, host, drain));
+      return { host, drain };
     },
   }),
 ];

@@ -1,16 +1,15 @@
 import { getSession } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { hasName } from '../../auth/users/person.ts';
-import { type EndOptions, People } from '../../people/people.ts';
-import { isAccessShared } from '../../people/shared-access.ts';
-import { ApiError } from '../api-error.ts';
+import type { WithStore } from '../../bind-store.ts';
+import { bindStore } from '../../bind-store.ts';
+import { type EndOptions, isAccessShared, People } from '../../people/people.ts';
+import { ApiError, invalidArgument } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
-import { personName } from '../schemas/person-name.ts';
+import { personName } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { validate } from '../schemas/validate.ts';
-
-type Context = RequestContext<unknown, unknown>;
 
 const ending = z.strictObject({
   handOverTo: personName.optional().describe("The new owner of the person's API keys. Default: they are revoked."),
@@ -24,7 +23,7 @@ export const PEOPLE_ROUTES: readonly ApiRoute[] = [
     operationId: 'listPeople',
     summary: 'List recent users, the owners of API keys and links, and removed people',
     response: responses.people,
-    run: async (context) => ({ people: await withPeople(context, (people) => people.list()) }),
+    run: async (context) => ({ people: await withPeople(context)((people) => people.list()) }),
   }),
   route({
     method: 'GET',
@@ -33,10 +32,7 @@ export const PEOPLE_ROUTES: readonly ApiRoute[] = [
     operationId: 'getPerson',
     summary: 'List what a person has created',
     response: responses.person,
-    run: async (context) => {
-      const name = readName(context);
-      return withPeople(context, (people) => people.describe(name));
-    },
+    run: describePerson,
   }),
   route({
     method: 'POST',
@@ -77,22 +73,27 @@ export const PEOPLE_ROUTES: readonly ApiRoute[] = [
     response: responses.person,
     run: async (context) => {
       const name = readName(context);
-      const wasRemoved = await withPeople(context, (people) => people.readmit(name));
+      const wasRemoved = await withPeople(context)((people) => people.readmit(name));
       if (!wasRemoved) throw new ApiError({ code: 'not_found' }, `No removed person is named "${excerpt(name)}".`);
       context.state.directory.expire();
-      return withPeople(context, (people) => people.describe(name));
+      return describePerson(context);
     },
   }),
 ];
 
-async function endAccess(context: Context, options: EndOptions): Promise<responses.PersonReport> {
+function describePerson(context: RequestContext): Promise<responses.PersonReport> {
+  const name = readName(context);
+  return withPeople(context)((people) => people.describe(name));
+}
+
+async function endAccess(context: RequestContext, options: EndOptions): Promise<responses.PersonReport> {
   const { state, caller, call } = context;
   const name = readName(context);
   if (options.how === 'remove' && hasName(caller.person, [name])) {
     const advice = 'Ask another administrator, or run "reeve access remove".';
-    throw new ApiError({ code: 'invalid_argument', advice }, 'You cannot remove yourself.');
+    throw invalidArgument('You cannot remove yourself.', advice);
   }
-  const report = await withPeople(context, (people) => people.endAccess(name, options)).finally(() => {
+  const report = await withPeople(context)((people) => people.endAccess(name, options)).finally(() => {
     state.directory.expire();
     state.tokens.expire();
   });
@@ -107,11 +108,10 @@ async function endAccess(context: Context, options: EndOptions): Promise<respons
   return report;
 }
 
-function readName({ params }: Context): string {
-  return validate(z.object({ name: personName }), params, ['name']).name;
+function readName({ params }: RequestContext): string {
+  return validate(z.object({ name: personName }), params).name;
 }
 
-function withPeople<T>({ state }: Context, work: (people: People) => Promise<T>): Promise<T> {
-  const { connection, layout } = getSession(state.reeve);
-  return connection.run((client) => work(new People(client, layout.root)));
+function withPeople({ state }: RequestContext): WithStore<People> {
+  return bindStore(state.reeve, People);
 }

@@ -1,6 +1,5 @@
 import type { Coordination } from '@reeve/client';
 import {
-  getSession,
   pauseTasks,
   type QueueChange,
   readMaxBacklogs,
@@ -13,14 +12,14 @@ import {
 import { countTenants } from '@reeve/task-index';
 import { COUNTED_STATES, isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
-import { formatAuthor, requireQueue } from '../../auth/caller.ts';
+import { requireQueue } from '../../auth/caller.ts';
 import { describeLoading } from '../../console-state.ts';
-import { ApiError } from '../api-error.ts';
+import { invalidArgument } from '../api-error.ts';
+import { changeSettings } from '../change-settings.ts';
 import { excerpt } from '../excerpt.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, route } from '../route.ts';
-import { limitField } from '../schemas/limit-field.ts';
-import { pausedField } from '../schemas/paused-field.ts';
+import { limitField, pausedField } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 
 /** Ten years, the limit for all durations. */
@@ -30,18 +29,17 @@ const LATE_RULE = 'must be a positive number of milliseconds, or false';
 const settings = z
   .strictObject({
     paused: pausedField.optional(),
-    limit: limitField.optional().meta({ description: 'Maximum number of concurrent tasks. false removes the limit.' }),
+    limit: limitField.optional().describe('Maximum number of concurrent tasks. false removes the limit.'),
     lateMs: z
       .union([z.int().min(1).max(LATE_MS_MAX), z.literal(false)], LATE_RULE)
       .optional()
-      .meta({
-        description:
-          'Latency threshold: how long the oldest ready task may wait before a problem is reported. false restores the default of 5 minutes.',
-      }),
+      .describe(
+        'Latency threshold: how long the oldest ready task may wait before a problem is reported. false restores the default of 5 minutes.',
+      ),
     maxBacklog: z
       .union([z.int().min(1), z.literal(false)], 'must be a positive number of tasks, or false')
       .optional()
-      .meta({ description: 'Number of waiting tasks at which the queue refuses new ones. false removes the limit.' }),
+      .describe('Number of waiting tasks at which the queue refuses new ones. false removes the limit.'),
   })
   .refine(
     (settings) => Object.values(settings).some((value) => value !== undefined),
@@ -81,11 +79,8 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     headers: SHARED_HEADER,
     response: responses.tenants,
     run: async (context) => {
-      const {
-        state,
-        caller,
-        params: { name: queue = '' },
-      } = context;
+      const { state, caller, params } = context;
+      const { name: queue = '' } = params;
       requireQueue(caller, queue);
       const count = async () => countTenants(state.index.rows, { queue: [queue] }, Date.now());
       return { ...(await readShared(context, `tenants of ${queue}`, count)), ...describeLoading(state) };
@@ -121,37 +116,25 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     body: settings,
     response: responses.queueSettings,
     about: ({ params: { name }, body }) => ({ queue: name, ...body }),
-    run: async ({ state, caller, params: { name: queue = '' }, body, signal }) => {
+    run: async (context) => {
+      const { name: queue = '' } = context.params;
       if (!isQueueName(queue))
-        throw new ApiError(
-          { code: 'invalid_argument' },
-          `Invalid queue name "${excerpt(queue)}": must be ${QUEUE_NAME_RULE}.`,
-        );
-      requireQueue(caller, queue);
-      const { connection, layout } = getSession(state.reeve);
-      const by = formatAuthor(caller);
-      const updated = await connection.run(
-        (client, request) => changeQueue({ client, layout }, { queue, by, ...request }, body),
-        { signal },
+        throw invalidArgument(`Invalid queue name "${excerpt(queue)}": must be ${QUEUE_NAME_RULE}.`);
+      requireQueue(context.caller, queue);
+      return changeSettings(context, (client, layout, change) =>
+        changeQueue(client, layout, { ...change, queue, body: context.body }),
       );
-      state.caches.membership.expire();
-      state.overview.expire();
-      return updated;
     },
   }),
 ];
 
-interface CoordinatorAccess {
-  readonly client: Coordination;
-  readonly layout: Layout;
-}
-
 /** Applies the changes and returns the resulting settings. */
 async function changeQueue(
-  { client, layout }: CoordinatorAccess,
-  change: QueueChange,
-  { paused, limit, lateMs, maxBacklog }: z.infer<typeof settings>,
+  client: Coordination,
+  layout: Layout,
+  { body, ...change }: QueueChange & { readonly body: z.infer<typeof settings> },
 ) {
+  const { paused, limit, lateMs, maxBacklog } = body;
   const orNone = (value: number | false | undefined) => (value === false ? 'none' : value);
   await updateQueue(client, layout, {
     ...change,
@@ -169,13 +152,11 @@ async function changeQueue(
     readQueuePauses(client, layout, request),
     readMaxBacklogs(client, layout, request),
   ]);
-  const [newLimit, late, pause] = [limits.get(queue), lateness.get(queue), pauses.get(queue)];
-  const backlog = backlogs.get(queue);
   return {
     queue,
-    ...(backlog !== undefined && { maxBacklog: backlog }),
-    ...(newLimit !== undefined && { limit: newLimit }),
-    ...(late !== undefined && { lateMs: late }),
-    ...(pause && { paused: pause }),
+    maxBacklog: backlogs.get(queue),
+    limit: limits.get(queue),
+    lateMs: lateness.get(queue),
+    paused: pauses.get(queue),
   };
 }

@@ -1,14 +1,15 @@
-import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
+import type { ScheduleReport, ScheduleRequest, TaskRequest } from '@reeve/sdk';
 import { findSubmitOnlyOption, listOptions } from '@reeve/sdk-core/options/task-options';
 import * as z from 'zod';
+import { summarizeSubmission } from '../../audit/audit-request.ts';
 import { maskedField, showSchedule, showSchedules } from '../../sensitive/reveal.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { requireRevision, revisionField, toRevision } from '../revision.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
+import { countParameter } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { taskRequest } from '../schemas/task-request.ts';
-import { summarizeSubmission } from '../tasks/audit-details.ts';
 import { authorizeSubmit } from '../tasks/authorize-submit.ts';
 
 const scheduleName = (params: Readonly<Record<string, string>>) => params.name ?? '';
@@ -62,22 +63,29 @@ const backfillRequest = z
       examples: ['2026-01-01'],
     }),
     until: moment.meta({ description: 'End of the range, exclusive.', examples: ['2026-01-08'] }),
-    parallel: z.int().exactOptional().meta({
-      description:
+    parallel: z
+      .int()
+      .exactOptional()
+      .describe(
         'Maximum number of concurrent backfill tasks, up to 100. Default: 1, or unlimited with overlap "allow".',
-    }),
+      ),
     rerun: z
       .enum(['failed', 'all'])
       .exactOptional()
-      .meta({ description: 'Also repeat finished runs: those that did not succeed, or all.' }),
-    dryRun: z.boolean().exactOptional().meta({ description: 'Count the runs without submitting them.' }),
+      .describe('Also repeat finished runs: those that did not succeed, or all.'),
+    dryRun: z.boolean().exactOptional().describe('Count the runs without submitting them.'),
   })
   .meta({ id: 'BackfillRequest' });
 
-async function reread({ state, caller, params, signal }: RequestContext<unknown, unknown>) {
-  return (
-    await showSchedules({ state, caller }, [await state.reeve.schedules.get(scheduleName(params), { signal })])
-  )[0];
+async function reread(context: RequestContext) {
+  const { state, params, signal } = context;
+  return (await showSchedules(context, [await state.reeve.schedules.get(scheduleName(params), { signal })]))[0];
+}
+
+/** Answers a change with the changed schedule, and makes the next list of this console show it. */
+async function showChanged(context: RequestContext, report: ScheduleReport) {
+  context.state.caches.schedules.expire();
+  return (await showSchedules(context, [report]))[0];
 }
 
 export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
@@ -115,7 +123,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     summary: 'List the next run times of a schedule',
     description: 'The list is empty while the schedule is paused.',
     query: z.strictObject({
-      count: z.coerce.number().int().min(1).max(TICKS_MAX).default(10).describe('Number of run times to return.'),
+      count: countParameter(TICKS_MAX).default(10).describe('Number of run times to return.'),
     }),
     response: responses.nextTicks,
     headers: SHARED_HEADER,
@@ -183,10 +191,13 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     body: z.strictObject({ reason: z.string().optional().describe('Reason shown to other operators.') }),
     response: responses.schedule,
     reread,
-    run: async ({ state, caller, params, body: { reason }, signal }) => {
-      const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
-      state.caches.schedules.expire();
-      return (await showSchedules({ state, caller }, [report]))[0];
+    run: async (context) => {
+      const { state, params, body, signal } = context;
+      const report = await state.reeve.schedules.pause(scheduleName(params), {
+        signal,
+        ...(body.reason && { reason: body.reason }),
+      });
+      return showChanged(context, report);
     },
   }),
   route({
@@ -200,10 +211,10 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     }),
     response: responses.schedule,
     reread,
-    run: async ({ state, caller, params, body: { missed }, signal }) => {
-      const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
-      state.caches.schedules.expire();
-      return (await showSchedules({ state, caller }, [report]))[0];
+    run: async (context) => {
+      const { state, params, body, signal } = context;
+      const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed: body.missed });
+      return showChanged(context, report);
     },
   }),
   route({
@@ -229,8 +240,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
             ? undefined
             : (current) => requireRevision('schedule', revision, current && toRevision(state, 'schedule', current)),
       });
-      state.caches.schedules.expire();
-      return (await showSchedules({ state, caller }, [report]))[0];
+      return showChanged(context, report);
     },
   }),
   route({

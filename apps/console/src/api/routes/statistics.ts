@@ -14,12 +14,10 @@ import { queryHistory } from '../tasks/archived-tasks.ts';
 const MINUTE_MS = 60_000;
 const RANGE_MS_MAX = 366 * 24 * 60 * MINUTE_MS;
 
-const range = z.string().transform((text, context) => {
-  const ms = parseDuration(text) ?? 0;
-  if (ms >= MINUTE_MS && ms <= RANGE_MS_MAX) return ms;
-  context.issues.push({ code: 'custom', message: 'must be a duration from 1m to 366d, such as 6h', input: text });
-  return z.NEVER;
-});
+const range = z
+  .string()
+  .transform((text) => parseDuration(text) ?? 0)
+  .refine((ms) => ms >= MINUTE_MS && ms <= RANGE_MS_MAX, 'must be a duration from 1m to 366d, such as 6h');
 
 const query = z.strictObject({
   range: range.prefault('1h').describe('How far back to go, such as 15m, 6h or 7d. Default: 1h.'),

@@ -3,11 +3,12 @@ import type { EmitRequest } from '@reeve/sdk/following';
 import { parseTraceHeaders } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
+import { expireSettings } from '../change-settings.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { scopedKey } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
-import { emitRequest } from '../schemas/emit-request.ts';
-import { authorizeEmit, getEmitter } from '../tasks/emit-event.ts';
+import { emitRequest } from '../schemas/task-request.ts';
+import { authorizeEmit, getEmitter } from '../tasks/authorize-submit.ts';
 
 const subscription = z
   .object({
@@ -79,9 +80,7 @@ export const SUBSCRIPTION_ROUTES: readonly ApiRoute[] = [
     response: z.object({ event: z.string(), handler: z.string(), removed: z.boolean() }),
     run: async ({ state, params: { event = '', name: handler = '' }, signal }) => {
       const removed = await state.reeve.subscriptions.remove(event, handler, { signal });
-      state.caches.membership.expire();
-      state.overview.expire();
-      state.shared.forget('subscriptions');
+      expireSettings(state);
       return { event, handler, removed };
     },
   }),

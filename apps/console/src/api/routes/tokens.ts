@@ -4,11 +4,11 @@ import { formatAuthor, requireRight } from '../../auth/caller.ts';
 import { RIGHTS } from '../../auth/rights.ts';
 import { findKeyFault } from '../../auth/tokens/key-rules.ts';
 import { hashKey, newKey, toSummary } from '../../auth/tokens/token-store.ts';
-import { ApiError } from '../api-error.ts';
+import { invalidArgument } from '../api-error.ts';
 import { deriveApiKey, KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { IDEMPOTENCY_MS } from '../idempotency/idempotency-store.ts';
 import { type ApiRoute, type RequestContext, route } from '../route.ts';
-import { personName } from '../schemas/person-name.ts';
+import { personName } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 
 const YEARS_MAX_MS = 10 * 365 * 24 * 3_600_000;
@@ -50,7 +50,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
       const { state, caller } = context;
       const { expiresInMs, queues, ...rest } = context.body;
       const fault = findKeyFault(context.body);
-      if (fault !== undefined) throw new ApiError({ code: 'invalid_argument' }, fault);
+      if (fault !== undefined) throw invalidArgument(fault);
       // Prevent privilege escalation.
       for (const right of rest.may) for (const queue of queues ?? [undefined]) requireRight(caller, right, queue);
       const createdAt = Date.now();
@@ -110,10 +110,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
 ];
 
 /** A console learns of a removal within a second. A key that the leaver creates in that time must not survive it. */
-async function keepIfStillAdmitted(
-  { state, authenticate }: RequestContext<unknown, unknown>,
-  name: string,
-): Promise<void> {
+async function keepIfStillAdmitted({ state, authenticate }: RequestContext, name: string): Promise<void> {
   state.directory.expire();
   try {
     await authenticate();

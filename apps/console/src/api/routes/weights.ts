@@ -1,6 +1,7 @@
 import { WEIGHT_MAX, WEIGHT_MIN, WEIGHT_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';
+import { expireSettings } from '../change-settings.ts';
 import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { type ApiRoute, route } from '../route.ts';
 
@@ -41,7 +42,7 @@ export const WEIGHT_ROUTES: readonly ApiRoute[] = [
     body: z.strictObject({
       weight: z
         .union([z.number().min(WEIGHT_MIN, RULE).max(WEIGHT_MAX, RULE), z.literal(false)], RULE)
-        .meta({ description: 'The weight of the fairness key. false restores the default of 1.' }),
+        .describe('The weight of the fairness key. false restores the default of 1.'),
     }),
     response: tenantWeight,
     about: ({ params: { name }, body }) => ({ fairnessKey: name, ...body }),
@@ -49,7 +50,7 @@ export const WEIGHT_ROUTES: readonly ApiRoute[] = [
       const options = { by: formatAuthor(caller), signal };
       const changed = weight === false ? undefined : await state.reeve.weights.set(fairnessKey, weight, options);
       if (changed === undefined) await state.reeve.weights.remove(fairnessKey, options);
-      state.shared.forget('weights');
+      expireSettings(state);
       return changed ?? { fairnessKey, weight: 1 };
     },
   }),

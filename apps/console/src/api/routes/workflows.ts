@@ -2,14 +2,14 @@ import { STORED_FORMS } from '@reeve/base/values';
 import type { TaskRequest } from '@reeve/sdk';
 import { buildWorkflowReport, getSession } from '@reeve/sdk/following';
 import { checkedCorrection, checkedWorkflow } from '@reeve/sdk/requests';
+import { optionSchemas } from '@reeve/sdk-core/options/option-schemas';
 import { omitOptions } from '@reeve/sdk-core/options/task-options';
 import { parseWorkflowName, SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor, requireRight, restrictFilter } from '../../auth/caller.ts';
 import { findTextHider, hideForeignErrors } from '../../auth/foreign-errors.ts';
 import { redactTask } from '../../auth/redaction.ts';
-import { workflowRuns } from '../../cache/workflow-runs.ts';
-import { findWorkflowTasks, listStepTasks, listWorkflowTasks } from '../../cache/workflow-tasks.ts';
+import { findWorkflowTasks, listStepTasks, listWorkflowTasks, workflowRuns } from '../../cache/workflow-tasks.ts';
 import { describeLoading } from '../../console-state.ts';
 import { findMasks } from '../../sensitive/open-masker.ts';
 import { maskedField, showView } from '../../sensitive/reveal.ts';
@@ -17,11 +17,9 @@ import type { TaskMasker } from '../../sensitive/task-masker.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../route.ts';
-import { authorField } from '../schemas/author-field.ts';
-import { dryRetryField, listRetryFlags, retryFields } from '../schemas/change-fields.ts';
+import { authorField, dryRetryField, listRetryFlags, retryFields } from '../schemas/request-fields.ts';
 import * as responses from '../schemas/responses.ts';
 import { toRetryResponse } from '../schemas/retry-plan.ts';
-import { taskOptions } from '../schemas/task-request.ts';
 import { indexArchivedChildren } from '../tasks/archived-tasks.ts';
 import { authorizeSubmit } from '../tasks/authorize-submit.ts';
 import { openRequestedTask, readRequestedSteps, readRequestedTask } from '../tasks/requested-task.ts';
@@ -29,7 +27,7 @@ import { submitByKey } from '../tasks/submit-task.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
 
 /** Retry options belong to the steps, not to the workflow. */
-const options = omitOptions(taskOptions, 'retry');
+const options = omitOptions(optionSchemas, 'retry');
 
 const WARNINGS_MAX = 20;
 
@@ -45,7 +43,7 @@ const request = z
     workflow: z
       .record(z.string(), z.unknown(), 'must be an object with "steps"')
       .meta({ description: 'Workflow definition, with its "steps".', examples: [EXAMPLE] }),
-    input: z.unknown().optional().meta({ description: 'Input that the steps can reference.' }),
+    input: z.unknown().optional().describe('Input that the steps can reference.'),
     ...options,
   })
   .meta({ id: 'WorkflowRequest' });
@@ -153,7 +151,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       workflow: z
         .record(z.string(), z.unknown(), 'must be an object with "steps"')
         .optional()
-        .meta({ description: 'Corrected definition. The steps that it changes or adds are rerun like `from`.' }),
+        .describe('Corrected definition. The steps that it changes or adds are rerun like `from`.'),
       ...retryFields,
       dryRun: dryRetryField,
       by: authorField,
@@ -175,10 +173,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
 ];
 
 /** A corrected definition can run anything, so the caller needs the right to submit it. Returns it validated. */
-async function authorizeCorrection(
-  context: Parameters<typeof readRequestedTask>[0] & RequestContext<unknown, unknown>,
-  given: unknown,
-) {
+async function authorizeCorrection(context: RequestContext, given: unknown) {
   const task = await readRequestedTask(context);
   const { work, queue } = task.spec;
   const name = (work.kind === 'handler' && parseWorkflowName(work.handler)) || 'workflow';

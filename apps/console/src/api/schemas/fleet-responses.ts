@@ -1,6 +1,5 @@
 import * as z from 'zod';
-
-const count = z.int().min(0);
+import { count } from './response-fields.ts';
 
 export const fleetProgress = z
   .object({

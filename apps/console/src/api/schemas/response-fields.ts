@@ -33,3 +33,13 @@ export const maskedMark = z
   .literal(true)
   .optional()
   .describe('Present when "[reeve:masked]" stands for sensitive values in this response.');
+
+export const blobField = z
+  .object({
+    id: z.string(),
+    bytes: z.int(),
+    sha256: z.string(),
+    preview: z.string().describe('The beginning of the JSON.'),
+  })
+  .meta({ id: 'BlobReference', description: 'Replaces a large value. Get it from /tasks/{id}/value.' })
+  .optional();

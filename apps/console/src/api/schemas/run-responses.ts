@@ -1,11 +1,9 @@
 import { PHASES } from '@reeve/task-index';
 import * as z from 'zod';
+import { count, recordTime } from './response-fields.ts';
 import { failures, taskGroups, taskState, taskSummary } from './responses.ts';
 
 // Response schemas of the routes behind the task list and the run page.
-
-const count = z.int().min(0);
-const time = z.number().describe('Milliseconds since the epoch. May be fractional.');
 
 export const taskPhase = z.enum(PHASES).meta({
   id: 'TaskPhase',
@@ -34,11 +32,11 @@ export type TaskCounts = z.infer<typeof taskCounts>;
 export const taskChildren = z
   .object({
     children: z
-      .array(taskSummary.extend({ dueAt: time.describe('When its current run became due.') }))
-      .describe('Failed tasks, then unfinished ones, then the rest, each by due time.'),
+      .array(taskSummary.extend({ dueAt: recordTime.describe('When its current run became due.') }))
+      .describe('Failed tasks, then unfinished ones, then the rest, each by due recordTime.'),
     counts: z.object(counts).describe('Counts of all children, regardless of "state", "phase" and "limit".'),
-    dueAt: time.optional().describe('The earliest due time among the matching children.'),
-    finishedAt: time.optional().describe('The latest finish among the matching children.'),
+    dueAt: recordTime.optional().describe('The earliest due time among the matching children.'),
+    finishedAt: recordTime.optional().describe('The latest finish among the matching children.'),
     filter: z.record(z.string(), z.string()).describe('Task filter that selects all children.'),
     ...completeness,
   })

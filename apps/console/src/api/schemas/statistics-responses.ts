@@ -1,7 +1,5 @@
 import * as z from 'zod';
-
-const time = z.int().min(0);
-const count = z.int().min(0);
+import { count, loading } from './response-fields.ts';
 
 const percentiles = z
   .object({ p50: count, p95: count, p99: count })
@@ -27,7 +25,7 @@ export const statistics = z
     points: z
       .array(
         summary.extend({
-          at: time.describe('Start of the interval, in milliseconds since the epoch.'),
+          at: count.describe('Start of the interval, in milliseconds since the epoch.'),
           backlog: count.describe('Ready tasks at the end of the interval.'),
         }),
       )
@@ -36,8 +34,8 @@ export const statistics = z
     groups: z
       .array(summary.extend({ queue: z.string().optional(), handler: z.string().optional() }))
       .describe('Totals for each value of "by", busiest first, at most 1,000. Commands have no handler.'),
-    completeSince: time.optional().describe('Present when tasks that finished before this time may be missing.'),
-    reading: z.object({ tasks: count }).optional().describe('Present while the console is still loading tasks.'),
+    completeSince: count.optional().describe('Present when tasks that finished before this time may be missing.'),
+    ...loading,
   })
   .meta({ id: 'Statistics' });
 export type Statistics = z.infer<typeof statistics>;

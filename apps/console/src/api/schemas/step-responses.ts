@@ -1,6 +1,5 @@
 import * as z from 'zod';
-import { blobField } from './blob-field.ts';
-import { maskedMark } from './response-fields.ts';
+import { blobField, maskedMark } from './response-fields.ts';
 
 // Response schemas of the routes for durable tasks.
 

@@ -46,33 +46,33 @@ function isSearchable(texts: readonly string[]): boolean {
 export const filterFields = {
   state: oneOrMany(taskState, `must be one of ${taskState.options.join(', ')}`)
     .optional()
-    .meta({ description: 'Task state.' }),
+    .describe('Task state.'),
   phase: oneOrMany(taskPhase, `must be one of ${taskPhase.options.join(', ')}`)
     .transform((among) => ({ among, at: Date.now() }))
     .optional()
-    .meta({ description: 'Phase of a waiting task. Matches only waiting tasks.' }),
+    .describe('Phase of a waiting task. Matches only waiting tasks.'),
   queue: names.describe('Queue name.'),
   handler: names.describe('Handler name.'),
-  command: names.meta({ description: 'Program name of a command task.' }),
+  command: names.describe('Program name of a command task.'),
   schedule: names.describe('Name of the schedule that submitted the task.'),
-  parent: ids.meta({ description: 'Id of the parent task.' }),
+  parent: ids.describe('Id of the parent task.'),
   rootsOnly: z
     .union([z.boolean(), z.enum(['', 'true', 'false'])], 'must be true or false')
     .transform((given) => (given === false || given === 'false' ? undefined : (true as const)))
     .optional()
-    .meta({ description: 'Leave out child tasks and workflow steps. Default: false.' }),
-  retryOf: ids.meta({ description: 'Id of the task that this one is an edited rerun of.' }),
-  cause: names.meta({ description: 'Failure cause, as in "error.cause" of a task summary.' }),
-  key: names.meta({ description: 'Concurrency key. Matches only unfinished tasks.' }),
+    .describe('Leave out child tasks and workflow steps. Default: false.'),
+  retryOf: ids.describe('Id of the task that this one is an edited rerun of.'),
+  cause: names.describe('Failure cause, as in "error.cause" of a task summary.'),
+  key: names.describe('Concurrency key. Matches only unfinished tasks.'),
   fairnessKey: name
     .refine(isSearchable, `must have 1 to ${SEARCHED_MAX} keys`)
     .optional()
-    .meta({ description: 'Fairness key (tenant).' }),
-  awaitingSignal: names.meta({ description: 'Name of a signal that the task is suspended for, or * for any.' }),
+    .describe('Fairness key (tenant).'),
+  awaitingSignal: names.describe('Name of a signal that the task is suspended for, or * for any.'),
   worker: names.describe('Id of the worker that ran the latest attempt.'),
   host: names.describe('Host that ran the latest attempt. Does not match running tasks.'),
-  release: names.meta({ description: 'The "release" label of the worker that ran the latest attempt.' }),
-  pinnedTo: names.meta({ description: 'Release that the task is pinned to. Does not match archived tasks.' }),
+  release: names.describe('The "release" label of the worker that ran the latest attempt.'),
+  pinnedTo: names.describe('Release that the task is pinned to. Does not match archived tasks.'),
   tag: z
     .record(z.string(), name, 'must include the tag name, as in tag.customer=42')
     .refine(
@@ -80,20 +80,24 @@ export const filterFields = {
       `must have 1 to ${SEARCHED_MAX} tags, as in tag.customer=42`,
     )
     .optional()
-    .meta({ description: 'Tag value, for example tag.customer=42.' }),
-  text: name.refine(isSearchable, `must have 1 to ${SEARCHED_MAX} search terms`).optional().meta({
-    description: 'Text in the first 1,024 characters of the payload or command. Requires the "payloads" right.',
-  }),
-  search: z.string().refine(isValidSearch, `must have ${SEARCH_RULE}`).optional().meta({
-    description:
+    .describe('Tag value, for example tag.customer=42.'),
+  text: name
+    .refine(isSearchable, `must have 1 to ${SEARCHED_MAX} search terms`)
+    .optional()
+    .describe('Text in the first 1,024 characters of the payload or command. Requires the "payloads" right.'),
+  search: z
+    .string()
+    .refine(isValidSearch, `must have ${SEARCH_RULE}`)
+    .optional()
+    .describe(
       'Words that must each occur in the last 8 characters of the id, or in the queue, handler, program, schedule, tags, tenant, child key, awaited signals or, with the "payloads" right, the `text`.',
-  }),
-  since: time.meta({
-    description: 'Submitted at or after this time: milliseconds since the epoch, ISO 8601, or an age such as 2h.',
-  }),
-  until: time.meta({ description: 'Submitted before this time.' }),
-  finishedSince: time.meta({ description: 'Finished at or after this time.' }),
-  finishedUntil: time.meta({ description: 'Finished at or before this time.' }),
+    ),
+  since: time.describe(
+    'Submitted at or after this time: milliseconds since the epoch, ISO 8601, or an age such as 2h.',
+  ),
+  until: time.describe('Submitted before this time.'),
+  finishedSince: time.describe('Finished at or after this time.'),
+  finishedUntil: time.describe('Finished at or before this time.'),
 } satisfies Record<FilterField, z.ZodType>;
 
 /** Collects flat `tag.customer=42` fields into a `tag` object. */

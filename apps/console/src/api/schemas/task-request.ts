@@ -1,7 +1,8 @@
+import type { TaskRequest } from '@reeve/sdk';
+import { checkStoredTask } from '@reeve/sdk/requests';
 import { commandTaskSchema, handlerTaskSchema, optionSchemas } from '@reeve/sdk-core/options/option-schemas';
 import * as z from 'zod';
-
-export const taskOptions = optionSchemas;
+import { validate } from './validate.ts';
 
 const handlerTask = handlerTaskSchema.meta({ id: 'HandlerTaskRequest' });
 
@@ -42,8 +43,31 @@ export function pickSubmitSchema(value: unknown): ReturnType<typeof pickTaskSche
     : schema;
 }
 
+/** Validates one task of a batch. @throws ApiError or ReeveError */
+export function parseTaskRequest(given: unknown): TaskRequest {
+  const request = validate<unknown>(pickTaskSchema(given), given) as TaskRequest;
+  checkStoredTask(request);
+  return request;
+}
+
 /** Picks the alternative that the client means, so that an error can name the offending field. */
-export function pickTaskSchema(value: unknown): typeof handlerTask | typeof commandTask {
+function pickTaskSchema(value: unknown): typeof handlerTask | typeof commandTask {
   const isCommand = typeof value === 'object' && value !== null && ('argv' in value || 'shell' in value);
   return isCommand ? compiled.commandTask : compiled.handlerTask;
 }
+
+const { tags, fairnessKey, sensitive, encryptionKeyId } = optionSchemas;
+
+/** Mirrors the SDK's `EmitRequest`. The SDK validates the values. */
+export const emitRequest = z
+  .strictObject({
+    event: z.string().describe('Name of the event.'),
+    payload: z.unknown().optional().describe('Any JSON value, passed to each subscriber.'),
+    id: z.string().optional().describe('Up to 256 characters. Repeating it for the same event creates no task.'),
+    idFor: z
+      .union([z.number(), z.string()])
+      .optional()
+      .describe('How long the id is remembered at least: a duration or milliseconds. Default: 24 hours.'),
+    ...{ tags, fairnessKey, sensitive, encryptionKeyId },
+  })
+  .meta({ id: 'EmitRequest' });

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { blobField } from './blob-field.ts';
 import { problemDetails } from './problem-response.ts';
 import {
+  blobField,
   count,
   indexRange,
   labels,

@@ -1,4 +1,4 @@
-import { DURATION_UNITS, parseDurationMs, toLargestUnit } from '@reeve/base/units';
+import { DURATION_UNITS, parseDurationMs } from '@reeve/base/units';
 
 /** The largest timestamp that fits into a task id. */
 const TIME_MAX = 2 ** 48 - 1;
@@ -37,12 +37,6 @@ export function parseDuration(text: string): number | undefined {
   // A bare 0 is a timestamp.
   const ms = text.trim() === '0' ? undefined : parseDurationMs(text);
   return ms !== undefined && ms <= TIME_MAX ? ms : undefined;
-}
-
-/** Formats a duration in the largest unit that divides it. */
-export function formatDuration(ms: number): string {
-  const { count, unit } = toLargestUnit(ms);
-  return unit === 'ms' ? `${Math.ceil(count / DURATION_UNITS.s)}s` : `${count}${unit}`;
 }
 
 function matchSpan(text: string, now: number, clocks: TimeZoneChoice): Span | undefined {

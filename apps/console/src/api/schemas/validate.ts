@@ -1,6 +1,6 @@
 import { nearest } from '@reeve/base';
 import type * as z from 'zod';
-import { ApiError } from '../api-error.ts';
+import { invalidArgument } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 
 type Issue = z.core.$ZodIssue;
@@ -8,22 +8,23 @@ type Issue = z.core.$ZodIssue;
 const REASON_MAX = 400;
 
 /** Validates input against a schema. @throws ApiError `invalid_argument`, naming the field and suggesting a spelling */
-export function validate<T>(schema: z.ZodType<T>, value: unknown, names: readonly string[]): T {
+export function validate<T>(schema: z.ZodType<T>, value: unknown): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const issue = pickIssue(parsed.error.issues);
   const field = excerpt(issue?.path.join('.') ?? '');
   if (issue?.code !== 'unrecognized_keys') {
     const reason = excerpt(issue?.message ?? 'invalid value', REASON_MAX);
-    throw new ApiError({ code: 'invalid_argument' }, `Invalid ${field === '' ? 'request' : `"${field}"`}: ${reason}`);
+    throw invalidArgument(`Invalid ${field === '' ? 'request' : `"${field}"`}: ${reason}`);
   }
   const [key = ''] = issue.keys;
   const message = `Unknown field "${excerpt(key)}"${field === '' ? '' : ` in "${field}"`}.`;
-  // `names` lists only the top-level fields.
-  if (issue.path.length > 0) throw new ApiError({ code: 'invalid_argument' }, message);
+  // Only the top-level fields are listed.
+  if (issue.path.length > 0) throw invalidArgument(message);
+  const names = 'shape' in schema ? Object.keys(schema.shape as object) : [];
   const suggestion = nearest(key, names);
   const advice = suggestion === undefined ? `Valid fields: ${names.join(', ')}.` : `Did you mean "${suggestion}"?`;
-  throw new ApiError({ code: 'invalid_argument', advice }, message);
+  throw invalidArgument(message, advice);
 }
 
 /**

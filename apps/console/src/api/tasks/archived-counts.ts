@@ -9,12 +9,10 @@ import {
   type TaskIndex,
 } from '@reeve/task-index';
 import type { Outcome } from '@reeve/tasks';
-import * as z from 'zod';
 import { readShared } from '../freshness.ts';
 import type { RequestContext } from '../route.ts';
+import { flagParameter } from '../schemas/request-fields.ts';
 import { indexMasked, queryHistory } from './archived-tasks.ts';
-
-type Context = RequestContext<unknown, unknown>;
 
 /** Open pages refresh their counts every few seconds, and each run comes with its payload. */
 const RUNS_MAX = 200;
@@ -22,13 +20,9 @@ const FAILURES = ['failed', 'lost', 'expired'] as const;
 /** Read separately, so that successes do not crowd out the rare outcomes. */
 const OUTCOME_GROUPS = [['succeeded'], [...FAILURES, 'cancelled']] as const;
 
-export const archivedField = z
-  .enum(['', 'true', 'false'])
-  .transform((text) => text !== 'false')
-  .optional()
-  .meta({
-    description: `Include archived tasks, among the newest ${RUNS_MAX} successful and ${RUNS_MAX} other matches in history.`,
-  });
+export const archivedField = flagParameter.describe(
+  `Include archived tasks, among the newest ${RUNS_MAX} successful and ${RUNS_MAX} other matches in history.`,
+);
 
 interface Sample {
   /** The matches that exist only in history. Absent if history was not read. */
@@ -39,7 +33,7 @@ interface Sample {
 }
 
 /** Counts the tasks in the index and the newest ones in history. */
-export async function countWithArchived(context: Context, filter: IndexFilter, now: number) {
+export async function countWithArchived(context: RequestContext, filter: IndexFilter, now: number) {
   const samples = await Promise.all(OUTCOME_GROUPS.map((outcomes) => readSample(context, filter, outcomes)));
   const live = countTasks(context.state.index.rows, filter, now);
   const states = { ...live.states };
@@ -53,7 +47,7 @@ export async function countWithArchived(context: Context, filter: IndexFilter, n
 
 /** Groups the failures in the index and the newest ones in history. */
 export async function groupFailuresWithArchived(
-  context: Context,
+  context: RequestContext,
   { filter, ...asked }: Required<Omit<FailuresAsked, 'withoutTags'>>,
 ) {
   const { since } = asked;
@@ -89,7 +83,7 @@ function mergeFailures(live: FailureGroup | undefined, archived: FailureGroup): 
   };
 }
 
-async function readSample(context: Context, wanted: IndexFilter, outcomes: readonly Outcome[]): Promise<Sample> {
+async function readSample(context: RequestContext, wanted: IndexFilter, outcomes: readonly Outcome[]): Promise<Sample> {
   const { state } = context;
   const states = outcomes.filter((one) => wanted.state?.includes(one) ?? true);
   const filter = toHistoryFilter({ ...wanted, state: states });

@@ -7,7 +7,6 @@ import type { RequestContext } from '../route.ts';
 import type { TaskSummary } from '../schemas/responses.ts';
 import { toTaskSummary } from './task-summary.ts';
 
-type Context = RequestContext<unknown, unknown>;
 type Summary = TaskSummary & { readonly taskId: TaskId };
 
 const PAGE_MAX = 1_000;
@@ -20,7 +19,7 @@ const CHILDREN_MAX = 10_000;
  * @throws ReeveError `history_unavailable`
  */
 export async function queryHistory<Name extends keyof HistoryCalls>(
-  { state, signal }: Pick<Context, 'state'> & { readonly signal?: AbortSignal | undefined },
+  { state, signal }: Pick<RequestContext, 'state'> & { readonly signal?: AbortSignal | undefined },
   name: Name,
   body: HistoryCalls[Name]['request'],
 ): Promise<HistoryCalls[Name]['response'] | undefined> {
@@ -30,7 +29,7 @@ export async function queryHistory<Name extends keyof HistoryCalls>(
 
 /** Indexes archived runs without their sensitive values. */
 export async function indexMasked(
-  { state }: Pick<Context, 'state'>,
+  { state }: Pick<RequestContext, 'state'>,
   runs: readonly ArchivedRun[],
   index?: TaskIndex,
 ): Promise<TaskIndex> {
@@ -39,7 +38,7 @@ export async function indexMasked(
 
 /** Returns a page of the tasks in the index and in history. */
 export async function listTasks(
-  context: Context,
+  context: RequestContext,
   filter: IndexFilter,
   range: { readonly limit: number; readonly before: TaskId | undefined },
 ): Promise<{ readonly tasks: readonly TaskSummary[]; readonly next?: TaskId; readonly incomplete?: Incomplete }> {
@@ -78,7 +77,7 @@ async function searchHistory(
 
 /** Returns the archived runs of tasks that are not in the tree. */
 export async function findArchived(
-  context: Context,
+  context: RequestContext,
   taskIds: readonly TaskId[],
 ): Promise<{ readonly runs: readonly ArchivedRun[]; readonly incomplete?: Incomplete }> {
   if (taskIds.length === 0) return { runs: [] };
@@ -90,7 +89,7 @@ export async function findArchived(
 }
 
 /** Returns the summaries of tasks in the order of their ids. Unknown ids are left out. */
-export async function summarizeByIds(context: Context, taskIds: readonly TaskId[]) {
+export async function summarizeByIds(context: RequestContext, taskIds: readonly TaskId[]) {
   const { index } = context.state;
   const { runs, ...partial } = await findArchived(
     context,
@@ -102,7 +101,7 @@ export async function summarizeByIds(context: Context, taskIds: readonly TaskId[
 }
 
 /** Indexes the children of an archived task. @throws ReeveError `history_unavailable` */
-export async function indexArchivedChildren(context: Context, parent: TaskId): Promise<TaskIndex | undefined> {
+export async function indexArchivedChildren(context: RequestContext, parent: TaskId): Promise<TaskIndex | undefined> {
   let index: TaskIndex | undefined;
   let before: TaskId | undefined;
   while ((index?.size ?? 0) < CHILDREN_MAX) {

@@ -1,7 +1,8 @@
 import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Reeve } from '@reeve/sdk';
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
+import { type EmitRequest, Emitter, getSession } from '@reeve/sdk/following';
 import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/requests';
 import { readKeys, TaskStore } from '@reeve/task-store';
 import {
@@ -17,6 +18,7 @@ import {
 import {
   type Caller,
   describeCaller,
+  foreignTaskError,
   hasRight,
   narrowTo,
   rejectReservedQueue,
@@ -25,10 +27,10 @@ import {
   requireQueueOfTask,
 } from '../../auth/caller.ts';
 import { rejectMask } from '../../sensitive/reveal.ts';
-import { ApiError } from '../api-error.ts';
+import { notAllowed } from '../api-error.ts';
 import type { RequestContext } from '../route.ts';
 
-type SubmitContext = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' | 'signal' | 'onSubmit'>;
+type SubmitContext = Pick<RequestContext, 'state' | 'caller' | 'signal' | 'onSubmit'>;
 
 /** Maximum depth to which nested workflows are inspected. */
 const DEPTH_MAX = 8;
@@ -38,6 +40,12 @@ export async function authorizeSubmit(context: SubmitContext, request: TaskReque
   const tasks = await authorizeTask(context, request, 0);
   // Any webhook of a workflow can report the result of any step.
   if (tasks.some(({ notify }) => notify !== undefined)) rejectJoinedResult(context.caller, tasks);
+}
+
+/** Like `authorizeSubmit`, and also checks the ids of the tasks. */
+export async function authorizeTasks(context: SubmitContext, requests: readonly TaskRequest[]): Promise<void> {
+  for (const request of requests) await authorizeSubmit(context, request);
+  if ((await findForeignIds(context, requests)).size > 0) throw foreignTaskError(context.caller);
 }
 
 /** Returns the task and its steps at all depths. */
@@ -60,7 +68,8 @@ async function authorizeTask(
   if (name === undefined) return [request];
   // Submitting a workflow requires the rights to submit each of its steps.
   const steps = depth < DEPTH_MAX ? await listStepTasks(name, request) : undefined;
-  if (steps === undefined) requireUnrestricted(caller);
+  // A task that cannot be inspected could run commands in any queue.
+  if (steps === undefined) requireAllQueues(narrowTo(caller, 'commands'));
   const tasks = [request];
   for (const step of steps ?? []) {
     if (caller.queues !== undefined) rejectSharedKey(step);
@@ -75,9 +84,9 @@ async function authorizeTask(
 function rejectJoinedResult(caller: Caller, tasks: readonly TaskRequest[]): void {
   if (hasRight(narrowTo(caller, 'submit'), 'payloads') || !tasks.some(mayJoin)) return;
   const advice = 'Get the "payloads" right, remove "notify", or give the deduplication key then: "refuse".';
-  throw new ApiError(
-    { code: 'not_allowed', advice },
+  throw notAllowed(
     `With a deduplication key, "notify" could report the result of another task. ${describeCaller(caller)} lacks the "payloads" right.`,
+    advice,
   );
 }
 
@@ -111,9 +120,9 @@ function rejectSharedKey({ name, request }: StepRequest): void {
   if (!mayJoin(request)) return;
   const advice =
     'Put the deduplication key on the workflow, set then: "refuse", or get the "submit" right for all queues.';
-  throw new ApiError(
-    { code: 'not_allowed', advice },
+  throw notAllowed(
     `The deduplication key of step ${name} could join or replace a task in a queue that the caller cannot access.`,
+    advice,
   );
 }
 
@@ -127,11 +136,6 @@ async function listStepTasks(name: string, request: TaskRequest): Promise<readon
     if (error instanceof ReeveError && error.code === 'invalid_task') return undefined;
     throw error;
   }
-}
-
-/** Requires the right to run commands in all queues, because a task that cannot be inspected could do that. */
-function requireUnrestricted(caller: Caller): void {
-  requireAllQueues(narrowTo(caller, 'commands'));
 }
 
 /** Ids and deduplication keys span all queues, so a submit can affect or reveal a task that the caller cannot access. */
@@ -169,4 +173,22 @@ function reachesHolder(
   if (claim === 'replace' || (claim === 'taken' && notify !== undefined)) return true;
   // A debounced task that has started loses its retries to the next task with its key.
   return holder.task === 'started' && isDebounced(held);
+}
+
+const emitters = new WeakMap<Reeve, Emitter>();
+
+export function getEmitter(reeve: Reeve): Emitter {
+  const { connection, layout } = getSession(reeve);
+  return emitters.getOrInsertComputed(reeve, () => new Emitter(connection, layout));
+}
+
+/** @throws ApiError `not_allowed` unless the caller may submit to the queues of all subscribers */
+export async function authorizeEmit(
+  { state, caller }: Pick<RequestContext, 'state' | 'caller'>,
+  { event, payload }: EmitRequest,
+): Promise<void> {
+  const submitter = narrowTo(caller, 'submit');
+  rejectMask(payload);
+  if (submitter.queues === undefined) return;
+  for (const target of await getEmitter(state.reeve).listTargets(event)) requireQueueOfTask(submitter, target);
 }

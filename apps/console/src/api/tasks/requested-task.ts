@@ -16,7 +16,7 @@ export function parseTaskId(text = ''): TaskId {
 }
 
 /** Reads the task named in the path, if the caller may access its queue. */
-export async function readRequestedTask(context: RequestContext<unknown, unknown>): Promise<TaskReport> {
+export async function readRequestedTask(context: RequestContext): Promise<TaskReport> {
   const task = context.state.reeve.task(parseTaskId(context.params.id));
   const report = await readShared(context, task.taskId, (options) => task.describe(options));
   requireQueueOfTask(context.caller, report.spec);
@@ -24,7 +24,7 @@ export async function readRequestedTask(context: RequestContext<unknown, unknown
 }
 
 /** Like `readRequestedTask`, but follows an outbox row to the task that it has joined. The returned context names that task. */
-export async function readAwaitedTask<Context extends RequestContext<unknown, unknown>>(
+export async function readAwaitedTask<Context extends RequestContext>(
   requested: Context,
 ): Promise<{ readonly context: Context; readonly report: TaskReport }> {
   try {
@@ -38,13 +38,13 @@ export async function readAwaitedTask<Context extends RequestContext<unknown, un
 }
 
 /** Returns the task named in the path, after checking the caller's queue restriction. */
-export async function openRequestedTask(context: RequestContext<unknown, unknown>): Promise<ShareableTaskHandle> {
+export async function openRequestedTask(context: RequestContext): Promise<ShareableTaskHandle> {
   if (context.caller.queues !== undefined) await readRequestedTask(context);
   return context.state.reeve.task(parseTaskId(context.params.id));
 }
 
 /** Reads the steps of the task named in the path, if the caller may access its queue. */
-export async function readRequestedSteps(context: RequestContext<unknown, unknown>): Promise<TaskSteps> {
+export async function readRequestedSteps(context: RequestContext): Promise<TaskSteps> {
   const task = await openRequestedTask(context);
   return readShared(context, `steps ${task.taskId}`, (options) => task.steps(options));
 }

@@ -1,16 +1,14 @@
 import type { Readable } from 'node:stream';
 import { codeOf, eachLimited } from '@reeve/base';
 import { newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { checkStoredTask } from '@reeve/sdk/requests';
-import { LineAudit } from '../../audit/audit-request.ts';
+import type { LineAudit } from '../../audit/audit-request.ts';
 import { type Caller, foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError, toProblemDetails } from '../api-error.ts';
 import { isReplay } from '../idempotency/idempotency-key.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
 import { VALUE_BODY_BYTES_MAX } from '../route.ts';
 import type { ProblemDetails } from '../schemas/responses.ts';
-import { pickTaskSchema } from '../schemas/task-request.ts';
-import { validate } from '../schemas/validate.ts';
+import { parseTaskRequest } from '../schemas/task-request.ts';
 import { toSubmitResponse } from './submit-task.ts';
 
 const IN_FLIGHT = 16;
@@ -80,9 +78,8 @@ async function submitChunk(
     try {
       const text = decodeUtf8(bytes, 'The line');
       if (text.trim() === '') continue;
-      const given = parseTask(text);
+      const given = parseTaskRequest(parseJson(text, 'The line'));
       const request = await options.prepare(given, line);
-
       if (request.id !== undefined) withIds.push(request);
       if ((request.id ?? request.unique ?? request.debounce) === undefined) plain.push({ line, request, given });
       else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, given });
@@ -138,15 +135,6 @@ async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]):
     }
   });
   return responses;
-}
-
-/** @throws ApiError or ReeveError for an invalid line */
-function parseTask(text: string): TaskRequest {
-  const value = parseJson(text, 'The line');
-  const schema = pickTaskSchema(value);
-  const request = validate<unknown>(schema, value, Object.keys(schema.shape)) as TaskRequest;
-  checkStoredTask(request);
-  return request;
 }
 
 /** Yields the complete lines of each chunk, undecoded, so that an encoding error affects only its own line. */

@@ -2,19 +2,18 @@ import { setImmediate } from 'node:timers/promises';
 import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@reeve/sdk';
 import { withCallerTrace, withSender } from '@reeve/sdk/following';
 import { toSignalSender } from '../../audit/audit.ts';
-import { foreignTaskError, formatAuthor } from '../../auth/caller.ts';
+import { formatAuthor } from '../../auth/caller.ts';
 import { isReplay, requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
-import { authorizeSubmit, findForeignIds } from './authorize-submit.ts';
+import { authorizeTasks } from './authorize-submit.ts';
 
 type SignalledRequest = HandlerRequest & { readonly signal: SubmitSignal };
 
 /** Submits a task after checking the caller's rights. */
-export async function submit(context: RequestContext<unknown, unknown>, given: TaskRequest): Promise<TaskHandle> {
+export async function submit(context: RequestContext, given: TaskRequest): Promise<TaskHandle> {
   const { state, caller, signal } = context;
   const request = withCallerTrace(given, context.headers);
-  await authorizeSubmit(context, request);
-  if ((await findForeignIds(context, [request])).size > 0) throw foreignTaskError(caller);
+  await authorizeTasks(context, [request]);
   if ('signal' in request) return submitWithSignal(context, request as SignalledRequest);
   await endOfIteration();
   const [task] = await state.reeve.submitAll([request], { signal, by: formatAuthor(caller) });
@@ -32,7 +31,7 @@ function endOfIteration(): Promise<void> {
 }
 
 async function submitWithSignal(
-  { state, caller }: RequestContext<unknown, unknown>,
+  { state, caller }: RequestContext,
   { handler, payload, signal: given, ...options }: SignalledRequest,
 ): Promise<TaskHandle> {
   const signal = withSender({ ...given, by: formatAuthor(caller, given.by) }, toSignalSender(caller));
@@ -42,7 +41,7 @@ async function submitWithSignal(
 }
 
 /** Submits a task, at most once per `Idempotency-Key`. */
-export async function submitByKey(context: RequestContext<unknown, unknown>, given: TaskRequest) {
+export async function submitByKey(context: RequestContext, given: TaskRequest) {
   const request = withKey(context, given);
   const task = await submit(context, request);
   if (task.joined && given.unique === undefined) await requireSame(context, request, task.taskId);

@@ -5,17 +5,8 @@ import type { TaskSummary } from '../schemas/responses.ts';
 export const OMITTED = ['payload', 'result'];
 
 /** Converts an index entry to the shape of the SDK's task report. */
-export function toTaskSummary({
-  taskId,
-  state,
-  submittedAt,
-  kind,
-  tags,
-  childKey,
-  worker,
-  cause,
-  ...rest
-}: IndexedTask): TaskSummary {
+export function toTaskSummary(task: IndexedTask): TaskSummary {
+  const { taskId, state, submittedAt, kind, tags, childKey, worker, cause, ...rest } = task;
   return {
     taskId,
     state,

@@ -3,7 +3,8 @@ import { hostname } from 'node:os';
 import { type Logger, messageOf } from '@reeve/base';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Reeve, ReeveError } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
+import type { WithStore } from '../../bind-store.ts';
+import { bindStore } from '../../bind-store.ts';
 import { type ConsoleAddress, LinkStore } from './link-store.ts';
 import { type Link, type LinkKey, newLinkKey, type Redemption, redeemLink, withLinks } from './links.ts';
 
@@ -15,7 +16,7 @@ const BATCH_DELAY_MS = 100;
 
 /** Creates and redeems a console's sign-in links, and announces its URL. */
 export class ConsoleLinks {
-  readonly #reeve: Reeve;
+  readonly #withStore: WithStore<LinkStore>;
   readonly #logger: Logger;
   readonly #name = randomUUID();
   /** Links kept in memory because a role or quota forbids the console to write. They work only on this console. */
@@ -24,7 +25,7 @@ export class ConsoleLinks {
   #announcing: NodeJS.Timeout | undefined;
 
   constructor(reeve: Reeve, logger: Logger) {
-    this.#reeve = reeve;
+    this.#withStore = bindStore(reeve, LinkStore, { timeoutMs: TIMEOUT_MS });
     this.#logger = logger;
   }
 
@@ -77,10 +78,5 @@ export class ConsoleLinks {
 
   stop(): void {
     clearInterval(this.#announcing);
-  }
-
-  #withStore<T>(work: (store: LinkStore) => Promise<T>): Promise<T> {
-    const { connection, layout } = getSession(this.#reeve);
-    return connection.run((client) => work(new LinkStore(client, layout.root)), { timeoutMs: TIMEOUT_MS });
   }
 }

@@ -1,7 +1,8 @@
-import { codeOf, tryParseJson } from '@reeve/base';
+import { ignoreCodes, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
+import { changeRecord } from '../../records.ts';
 import { hasName } from '../users/person.ts';
 import {
   type Link,
@@ -20,9 +21,6 @@ export interface ConsoleAddress {
   /** Present if the console refuses links. */
   readonly links?: false;
 }
-
-/** Maximum write attempts when concurrent changes conflict. */
-const ATTEMPTS_MAX = 20;
 
 const record = z.object({ v: z.literal(1), links: linksSchema });
 const addressRecord = z.object({ url: z.string(), host: z.string(), links: z.literal(false).exactOptional() });
@@ -44,7 +42,10 @@ export class LinkStore {
   }
 
   async links(): Promise<readonly Link[]> {
-    return (await this.#read()).links;
+    // Another console may have redeemed a link through another coordinator.
+    await this.#client.sync(this.#path);
+    const found = await this.#client.getData(this.#path).catch(ignoreCodes('no_node'));
+    return decodeLinks(found?.data ?? null);
   }
 
   /** Ends the unused links that a person with one of these names has created. */
@@ -52,7 +53,7 @@ export class LinkStore {
     const isDoomed = ({ owner, usedBy }: Link) => usedBy === undefined && hasName(owner, names);
     await this.#change((links) =>
       links.some(isDoomed) ? links.map((link) => (isDoomed(link) ? { ...link, expiresAt: 0 } : link)) : links,
-    );
+    ).catch(ignoreCodes('no_node'));
   }
 
   /** Redeems a link atomically across all consoles. */
@@ -62,7 +63,7 @@ export class LinkStore {
       const result = redeemLink(known, opening);
       opened = result.opened;
       return result.links;
-    });
+    }).catch(ignoreCodes('no_node'));
     return opened;
   }
 
@@ -82,36 +83,19 @@ export class LinkStore {
     return found
       .flatMap((one) => ('data' in one ? [one] : []))
       .toSorted((a, b) => b.stat.czxid - a.stat.czxid)
-      .flatMap(({ data }) => {
-        const address = addressRecord.safeParse(tryParseJson(data));
-        return address.success ? [address.data] : [];
-      });
+      .flatMap(({ data }) => addressRecord.safeParse(tryParseJson(data)).data ?? []);
   }
 
   async #change(change: (links: readonly Link[]) => readonly Link[]): Promise<void> {
-    for (let tries = 1; ; tries += 1) {
-      const { links, version } = await this.#read();
-      const changed = change(links);
-      if (changed === links) return;
-      try {
-        await this.#client.setData(this.#path, Buffer.from(JSON.stringify({ v: 1, links: changed })), { version });
-        return;
-      } catch (error) {
-        if (codeOf(error) !== 'bad_version' || tries === ATTEMPTS_MAX) throw error;
-      }
-    }
-  }
-
-  async #read(): Promise<{ readonly links: readonly Link[]; readonly version: number }> {
-    // Another console may have redeemed a link through another coordinator.
     await this.#client.sync(this.#path);
-    try {
-      const { data, stat } = await this.#client.getData(this.#path);
-      const parsed = record.safeParse(tryParseJson(data));
-      return { links: parsed.success ? parsed.data.links : [], version: stat.version };
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      return { links: [], version: 0 };
-    }
+    await changeRecord(this.#client, this.#path, (data) => {
+      const links = decodeLinks(data);
+      const changed = change(links);
+      return changed === links ? undefined : { links: changed };
+    });
   }
+}
+
+function decodeLinks(data: Uint8Array | null): readonly Link[] {
+  return record.safeParse(tryParseJson(data)).data?.links ?? [];
 }

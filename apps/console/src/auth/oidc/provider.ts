@@ -3,9 +3,25 @@ import * as oidc from 'openid-client';
 import { excerpt } from '../../api/excerpt.ts';
 import type { User } from '../users/user.ts';
 import { type Claims, isGoogleIssuer, readUser } from './claims.ts';
-import type { OidcOptions } from './oidc-options.ts';
+import type { ProviderFetchOptions } from './provider-fetch.ts';
 import { createProviderFetch } from './provider-fetch.ts';
 import { SignInError } from './sign-in-error.ts';
+
+/** An OpenID Connect provider, and the console's client there. */
+export interface OidcOptions extends ProviderFetchOptions {
+  readonly issuer: URL;
+  readonly clientId: string;
+  /** Absent for a public client. */
+  readonly clientSecret?: string | undefined;
+  /** Default: `openid`, `email`, `profile`, and `groups` if a grant needs it and the provider lists it. */
+  readonly scopes?: readonly string[] | undefined;
+  /** Default: `groups`. */
+  readonly groupsClaim?: string | undefined;
+  /** Whether to query UserInfo. Default: if the ID token lacks `email_verified` or the groups. */
+  readonly userInfo?: boolean | undefined;
+  /** The lifetime of a session. Default: 8 hours. */
+  readonly sessionMs?: number | undefined;
+}
 
 /** Sign-ins within this time share one discovery, or its failure. */
 const DISCOVERY_MS = 1_000;

@@ -1,7 +1,8 @@
 import { type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Reeve, ReeveError } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
+import type { WithStore } from '../../bind-store.ts';
+import { bindStore } from '../../bind-store.ts';
 import { CachedValue } from '../../cache/cached-value.ts';
 import type { Principal } from '../key-sessions.ts';
 import { toRights } from '../rights.ts';
@@ -22,7 +23,7 @@ const USED_MS = 15 * 60_000;
 
 /** Authenticates API keys from a cache. Cached keys keep working while no coordinator is reachable. */
 export class TokenAuthenticator {
-  readonly #reeve: Reeve;
+  readonly #withStore: WithStore<TokenStore>;
   readonly #logger: Logger;
   readonly #tokens: CachedValue<readonly Token[]>;
   /** Hashes of the expired tokens whose removal was attempted. */
@@ -31,7 +32,7 @@ export class TokenAuthenticator {
   readonly #written = new Map<string, number>();
 
   constructor(reeve: Reeve, logger: Logger) {
-    this.#reeve = reeve;
+    this.#withStore = bindStore(reeve, TokenStore, { timeoutMs: READ_MS_MAX });
     this.#logger = logger;
     this.#tokens = new CachedValue({
       keepWarm: true,
@@ -39,10 +40,7 @@ export class TokenAuthenticator {
       read: async () => {
         const tokens = await this.#withStore((store) => store.list());
         const before = Date.now() - EXPIRED_MS;
-        const [old, kept] = [
-          tokens.filter((token) => isExpired(token, before)),
-          tokens.filter((token) => !isExpired(token, before)),
-        ];
+        const { old = [], kept = [] } = Object.groupBy(tokens, (token) => (isExpired(token, before) ? 'old' : 'kept'));
         for (const token of old) void this.#remove(token, before);
         return kept;
       },
@@ -128,11 +126,6 @@ export class TokenAuthenticator {
     this.#withStore((store) => store.markUsed(name, hash, now)).catch((error: unknown) => {
       this.#logger.debug({ token: name, reason: messageOf(error) }, 'cannot record the last use of an API key');
     });
-  }
-
-  #withStore<T>(work: (store: TokenStore) => Promise<T>): Promise<T> {
-    const { connection, layout } = getSession(this.#reeve);
-    return connection.run((client) => work(new TokenStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }
 

@@ -1,9 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { CodedError, codeOf, tryParseJson } from '@reeve/base';
+import { CodedError, codeOf, ignoreCodes, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
 import { readAll } from '@reeve/task-store';
 import * as z from 'zod';
+import { changeRecord, encodeRecord } from '../../records.ts';
 import { RIGHTS, type Right } from '../rights.ts';
 import type { Person } from '../users/person.ts';
 import { withOwners } from './key-owners.ts';
@@ -41,7 +42,6 @@ export class TokenError extends CodedError<{
 }> {}
 
 const KEY_BYTES = 32;
-const ATTEMPTS_MAX = 20;
 
 const time = z.int().min(0);
 const record = z.object({
@@ -89,7 +89,7 @@ export class TokenStore {
     const token: Token = { name, hash: hashKey(key), createdAt: Date.now(), ...grant };
     const path = this.#path(name);
     try {
-      await createUnder(this.#client, path, { data: encode(token), mode: 'persistent' });
+      await createUnder(this.#client, path, { data: encodeRecord(toRecord(token)), mode: 'persistent' });
     } catch (error) {
       if (codeOf(error) !== 'node_exists') throw error;
       const { data, stat } = await this.#client.getData(path);
@@ -100,7 +100,7 @@ export class TokenStore {
         const message = `An API key named "${name}" already exists. Revoke it first, or choose another name.`;
         throw new TokenError({ code: 'token_exists', name }, message);
       }
-      await this.#client.setData(path, encode(token), { version: stat.version });
+      await this.#client.setData(path, encodeRecord(toRecord(token)), { version: stat.version });
     }
     return token;
   }
@@ -118,18 +118,13 @@ export class TokenStore {
 
   /** Gives a key to another person. @throws TokenError `token_unknown` */
   async handOver(name: string, owner: Person): Promise<void> {
-    for (let tries = 1; ; tries += 1) {
-      try {
-        const { data, stat } = await this.#client.getData(this.#path(name));
-        const [token] = decode(name, data);
-        if (token === undefined) throw unknownError(name);
-        await this.#client.setData(this.#path(name), encode({ ...token, owner }), { version: stat.version });
-        return;
-      } catch (error) {
-        if (codeOf(error) === 'no_node') throw unknownError(name);
-        if (codeOf(error) !== 'bad_version' || tries === ATTEMPTS_MAX) throw error;
-      }
-    }
+    await changeRecord(this.#client, this.#path(name), (data) => {
+      const [token] = decode(name, data);
+      if (token === undefined) throw unknownError(name);
+      return toRecord({ ...token, owner });
+    }).catch((error: unknown) => {
+      throw codeOf(error) === 'no_node' ? unknownError(name) : error;
+    });
   }
 
   /** @throws TokenError `token_unknown` */
@@ -152,24 +147,18 @@ export class TokenStore {
       return true;
     } catch (error) {
       // Another console was first.
-      if (isConflict(error)) return false;
+      if (codeOf(error) === 'bad_version' || codeOf(error) === 'no_node') return false;
       throw error;
     }
   }
 
   /** Records the last use, unless the token has changed. */
   async markUsed(name: string, hash: string, usedAt: number): Promise<void> {
-    try {
-      const { data, stat } = await this.#client.getData(this.#path(name));
+    await changeRecord(this.#client, this.#path(name), (data) => {
       // Keep the rights and fields of a newer release.
       const stored = record.loose().safeParse(tryParseJson(data)).data;
-      if (stored?.hash !== hash) return;
-      const changed = Buffer.from(JSON.stringify({ ...stored, usedAt }));
-      await this.#client.setData(this.#path(name), changed, { version: stat.version });
-    } catch (error) {
-      // Another console was first, or the token was revoked.
-      if (!isConflict(error)) throw error;
-    }
+      return stored?.hash === hash ? { ...stored, usedAt } : undefined;
+    }).catch(ignoreCodes('no_node'));
   }
 
   #path(name: string): string {
@@ -182,12 +171,8 @@ function unknownError(name: string): TokenError {
   return new TokenError({ code: 'token_unknown', name }, message);
 }
 
-function isConflict(error: unknown): boolean {
-  return ['bad_version', 'no_node'].includes(codeOf(error) ?? '');
-}
-
-function encode({ name: _, ...token }: Token): Buffer {
-  return Buffer.from(JSON.stringify({ v: 1, ...token }));
+function toRecord({ name: _, ...token }: Token): object {
+  return token;
 }
 
 function decode(name: string, data: Uint8Array | null): readonly Token[] {

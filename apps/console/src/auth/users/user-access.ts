@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { invariant } from '@reeve/base';
 import type { Session } from '../../api/schemas/responses.ts';
 import type { Caller } from '../caller.ts';
 import type { Cookies } from '../cookies.ts';
+import type { SignedIn } from '../key-sessions.ts';
 import { SignInError } from '../oidc/sign-in-error.ts';
 import { listRights, mergeRights, type Rights } from '../rights.ts';
 import type { GrantList } from './grant-list.ts';
@@ -10,7 +12,6 @@ import { KEY_SESSION_MS } from './session-lifetime.ts';
 import { isRemoved, isSignedOut, type SignOuts } from './sign-outs.ts';
 import { listAliases, toUserId, toUserName, type User } from './user.ts';
 import type { Directory } from './user-directory.ts';
-import { decodeSession, encodeSession } from './user-session.ts';
 
 const GROUPS_SHOWN_MAX = 50;
 /** The cookie with the stamp of a proxy's user. */
@@ -36,7 +37,7 @@ export class UserAccess {
   }
 
   /** Starts a session, also without a grant, so that the pages can say what to ask for. @throws SignInError */
-  async startSession(user: User, now: number): Promise<{ readonly caller: Caller; readonly cookie: string }> {
+  async startSession(user: User, now: number): Promise<SignedIn> {
     const { cookies, directory, grants, sessions } = this.#options;
     invariant(sessions !== undefined, 'OpenID Connect has sessions');
     const session = { user, signedInAt: now, expiresAt: now + sessions.lifetimeMs, stamp: await directory.readStamp() };
@@ -122,4 +123,42 @@ function findEnding(signOuts: SignOuts, user: User, stamp: number): Ending | und
 
 function hashUser(user: User): string {
   return createHash('sha256').update(toUserId(user)).digest('hex');
+}
+
+/** The content of a user's cookie. It holds no rights and no token of the provider. */
+interface UserSession {
+  readonly user: User;
+  readonly signedInAt: number;
+  readonly expiresAt: number;
+  /** The latest sign-out before the sign-in. */
+  readonly stamp: number;
+}
+
+/** Browsers allow 4 KiB for a cookie, and nginx as much for all headers of a response. */
+const ENCODED_LENGTH_MAX = 2_400;
+
+/**
+ * Encodes a session with as many groups as fit, so that a grant that is added later applies to it. The groups that
+ * have a grant are always kept.
+ *
+ * @throws SignInError `too_many_groups`
+ */
+function encodeSession(session: UserSession, grants: GrantList): string {
+  const { user } = session;
+  const granted = user.groups.filter((group) => grants.groups.has(group));
+  const others = user.groups.filter((group) => !grants.groups.has(group));
+  for (let count = others.length; ; count = Math.floor(count * 0.75)) {
+    const groups = [...granted, ...others.slice(0, count)];
+    const kept = count === others.length ? user : { ...user, groups, keptFor: grants.groupsDigest };
+    const encoded = deflateRawSync(JSON.stringify({ ...session, user: kept })).toString('base64url');
+    if (encoded.length <= ENCODED_LENGTH_MAX) return encoded;
+    if (count > 0) continue;
+    const message = `This user is in ${granted.length} groups that have grants, which do not fit into a cookie. Grant the rights to fewer groups.`;
+    throw new SignInError({ code: 'too_many_groups' }, message);
+  }
+}
+
+/** Decodes a session whose signature is valid. */
+function decodeSession(encoded: string): UserSession {
+  return JSON.parse(inflateRawSync(Buffer.from(encoded, 'base64url')).toString());
 }

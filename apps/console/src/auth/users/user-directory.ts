@@ -1,7 +1,8 @@
 import { type Logger, messageOf } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import type { Reeve } from '@reeve/sdk';
-import { getSession } from '@reeve/sdk/following';
+import type { WithStore } from '../../bind-store.ts';
+import { bindStore } from '../../bind-store.ts';
 import { CachedValue } from '../../cache/cached-value.ts';
 import type { SignOuts } from './sign-outs.ts';
 import { listAliases, toUserId, toUserName, type User } from './user.ts';
@@ -17,7 +18,7 @@ const SEEN_MAX = 10_000;
 
 /** A console's view of the sign-outs. The last one stays in use while no coordinator is reachable. */
 export class UserDirectory {
-  readonly #reeve: Reeve;
+  readonly #withStore: WithStore<UserStore>;
   readonly #logger: Logger;
   readonly #signOuts: CachedValue<SignOuts>;
   #stored: StoredSignOuts | undefined;
@@ -27,7 +28,7 @@ export class UserDirectory {
   #writing: Promise<void> = Promise.resolve();
 
   constructor(reeve: Reeve, logger: Logger) {
-    this.#reeve = reeve;
+    this.#withStore = bindStore(reeve, UserStore, { timeoutMs: READ_MS_MAX });
     this.#logger = logger;
     this.#signOuts = new CachedValue({ keepWarm: true, ageMsMax: AGE_MS_MAX, read: () => this.#read() });
   }
@@ -88,11 +89,6 @@ export class UserDirectory {
   async #read(): Promise<SignOuts> {
     this.#stored = await this.#withStore((store) => store.readSignOuts(this.#stored));
     return this.#stored.signOuts;
-  }
-
-  #withStore<T>(work: (store: UserStore) => Promise<T>): Promise<T> {
-    const { connection, layout } = getSession(this.#reeve);
-    return connection.run((client) => work(new UserStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }
 

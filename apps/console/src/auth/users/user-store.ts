@@ -1,8 +1,9 @@
-import { codeOf, tryParseJson } from '@reeve/base';
+import { tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import { ReeveError } from '@reeve/sdk';
 import * as z from 'zod';
+import { changeRecord } from '../../records.ts';
 import type { Person } from './person.ts';
 import {
   addRemoval,
@@ -15,8 +16,6 @@ import {
   signOutsSchema,
 } from './sign-outs.ts';
 
-/** Maximum write attempts when concurrent changes conflict. */
-const ATTEMPTS_MAX = 20;
 const SEEN_BYTES_MAX = 256 * 1024;
 
 const seenUser = z.object({
@@ -101,16 +100,7 @@ export class UserStore {
 
   async #change(path: string, change: (data: Uint8Array | null, writtenAt: number) => object): Promise<void> {
     if ((await this.#client.exists(path)) === undefined) await ensurePath(this.#client, path);
-    for (let tries = 1; ; tries += 1) {
-      const { data, stat } = await this.#client.getData(path);
-      const changed = Buffer.from(JSON.stringify({ v: 1, ...change(data, stat.mtime) }));
-      try {
-        await this.#client.setData(path, changed, { version: stat.version });
-        return;
-      } catch (error) {
-        if (codeOf(error) !== 'bad_version' || tries === ATTEMPTS_MAX) throw error;
-      }
-    }
+    await changeRecord(this.#client, path, change);
   }
 }
 

@@ -14,10 +14,10 @@ import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
 import { type Caller, formatAuthor, rejectReservedQueue, requireQueue } from '../../../auth/caller.ts';
 import { describeSearchRange } from '../../../console-state.ts';
-import { ApiError } from '../../api-error.ts';
+import { invalidArgument } from '../../api-error.ts';
 import { readFirstUse, runOnce } from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, type RequestContext, route } from '../../route.ts';
-import { cancelFields, retryFields } from '../../schemas/change-fields.ts';
+import { cancelFields, retryFields } from '../../schemas/request-fields.ts';
 import * as responses from '../../schemas/responses.ts';
 import { filter } from '../../schemas/task-filter.ts';
 import { parseTaskId } from '../../tasks/requested-task.ts';
@@ -36,22 +36,27 @@ const order = z
       .string()
       .refine(isQueueName, `must be ${QUEUE_NAME_RULE}`)
       .optional()
-      .meta({ description: 'Target queue. Required for "move".' }),
+      .describe('Target queue. Required for "move".'),
     filter,
-    upTo: z.int().min(0).optional().meta({
-      description: 'The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.',
-    }),
+    upTo: z
+      .int()
+      .min(0)
+      .optional()
+      .describe('The "upTo" of a dry run. Tasks submitted, retried or finished after this time are not changed.'),
     taskIds: z
       .array(z.string())
       .max(LISTED_IDS_MAX)
       .optional()
       .describe('The "taskIds" of a dry run. Tasks that have begun to match since then are not changed.'),
-    once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
+    once: z.literal('too').optional().describe('Also retry at-most-once tasks.'),
     perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
-    limit: z.int().min(1).optional().meta({
-      description:
+    limit: z
+      .int()
+      .min(1)
+      .optional()
+      .describe(
         'Change only this many tasks, newest first. A retry prefers the tasks that have gone longest without one.',
-    }),
+      ),
     reason: z.string().max(500).optional().describe('Cancellation reason.'),
     ...cancelFields,
     ...retryFields,
@@ -61,7 +66,7 @@ const order = z
       .describe(
         'For a cancellation, skip clean-up steps. For a retry, repeat work although its undo has not completed.',
       ),
-    dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
+    dryRun: z.boolean().optional().describe('Count the matching tasks without changing them.'),
     listIds: z
       .boolean()
       .optional()
@@ -106,13 +111,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
       const session = getSession(state.reeve);
       const scope =
-        body.do === 'retry'
-          ? new RetryScope(session, {
-              ...order,
-              chosen,
-              includeOnce,
-            }).add(index)
-          : undefined;
+        body.do === 'retry' ? new RetryScope(session, { ...order, chosen, includeOnce }).add(index) : undefined;
       const isCountOnly = dryRun === true && !listIds && (body.do === 'cancel' || body.do === 'move');
       const live = isCountOnly ? [] : index.ids(chosen);
       const leftOut = (await scope?.findLeftOut(live, signal)) ?? new Map<TaskId, LeftOutTask>();
@@ -270,17 +269,13 @@ async function* withFields<Line, Fields>(lines: AsyncIterable<Line>, fields: Fie
 /** @throws ApiError `invalid_argument` for an option of another action */
 function checkOptions(body: z.infer<typeof order>): void {
   if (body.dryRun ? body.taskIds : body.listIds)
-    throw new ApiError(
-      { code: 'invalid_argument' },
-      '"listIds" requires "dryRun", and "taskIds" cannot be combined with it.',
-    );
+    throw invalidArgument('"listIds" requires "dryRun", and "taskIds" cannot be combined with it.');
   const own: Readonly<Record<string, object>> = { cancel: cancelFields, retry: retryFields };
   for (const [action, fields] of Object.entries(own)) {
     const option = Object.keys(fields).find(
       (name) => body[name as keyof typeof body] && !(name in (own[body.do] ?? {})),
     );
-    if (option !== undefined)
-      throw new ApiError({ code: 'invalid_argument', advice: 'Remove it.' }, `"${option}" requires "do": "${action}".`);
+    if (option !== undefined) throw invalidArgument(`"${option}" requires "do": "${action}".`, 'Remove it.');
   }
 }
 
@@ -288,7 +283,7 @@ function checkOptions(body: z.infer<typeof order>): void {
 function checkTarget(caller: Caller, to: string | undefined): void {
   if (to === undefined) {
     const advice = 'Add "to": "QUEUE".';
-    throw new ApiError({ code: 'invalid_argument', advice }, 'A move requires a target queue.');
+    throw invalidArgument('A move requires a target queue.', advice);
   }
   rejectReservedQueue(to);
   requireQueue(caller, to);

@@ -7,6 +7,7 @@ import { FleetStore } from '@reeve/task-store/fleets';
 import { splitAttempts } from '@reeve/tasks';
 import * as z from 'zod';
 import { findTextHider } from '../../../auth/foreign-errors.ts';
+import { countText } from '../../../problems/problem.ts';
 import { findMasks } from '../../../sensitive/open-masker.ts';
 import {
   auditReveal,
@@ -20,9 +21,10 @@ import { readArchivedLog } from '../../../task-logs/archived-log.ts';
 import { AttemptLogs } from '../../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../../task-logs/attempt-text.ts';
 import { locateLog } from '../../../task-logs/log-layout.ts';
-import { ApiError } from '../../api-error.ts';
+import { ApiError, notAllowed } from '../../api-error.ts';
 import { readShared, SHARED_HEADER } from '../../freshness.ts';
 import { type ApiRoute, type RequestContext, route, TextResponse } from '../../route.ts';
+import { flagParameter } from '../../schemas/request-fields.ts';
 import { parseTaskId, readRequestedTask } from '../../tasks/requested-task.ts';
 
 const LOG_TOKEN_BYTES = 32;
@@ -32,17 +34,12 @@ type LogText = Extract<LogPart, { readonly kind: 'text' }>;
 const byte = z.coerce.number().int();
 
 const query = z.strictObject({
-  attempt: z.coerce
-    .number()
-    .int()
-    .min(1)
-    .optional()
-    .meta({ description: 'Attempt number. Resumptions do not count. Default: the latest attempt.' }),
-  from: byte.optional().meta({ description: 'Offset of the first byte. A negative offset counts from the end.' }),
-  to: byte.min(0).optional().meta({ description: 'Offset after the last byte.' }),
-  follow: z.enum(['', 'true', 'false']).optional().meta({
-    description: 'Keep streaming new output until "attempt" ends or, without "attempt", until the task finishes.',
-  }),
+  attempt: byte.min(1).optional().describe('Attempt number. Resumptions do not count. Default: the latest attempt.'),
+  from: byte.optional().describe('Offset of the first byte. A negative offset counts from the end.'),
+  to: byte.min(0).optional().describe('Offset after the last byte.'),
+  follow: flagParameter.describe(
+    'Keep streaming new output until "attempt" ends or, without "attempt", until the task finishes.',
+  ),
   ...maskedField,
 });
 
@@ -74,7 +71,7 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       const parts = readOutput(context, { attempt, from, admit, decrypt });
       const headers = { 'x-log-attempt': attempt, 'x-log-state': locateLog(report, attempt).state };
       // Send the headers of a followed log without waiting for the first output.
-      if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
+      if (context.query.follow) return new TextResponse(headers, upTo(context.query.to, parts));
       const first = await parts.next();
       const { from: at, total } = first.done === true ? { from: 0, total: 0 } : first.value;
       const range = { 'x-log-from': at, 'x-log-bytes': total };
@@ -85,10 +82,6 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
 
 type LogRequest = RequestContext<z.infer<typeof query>, undefined>;
 
-function follows({ query: { follow } }: LogRequest): boolean {
-  return follow !== undefined && follow !== 'false';
-}
-
 /** Returns the check before each part of a log, because paths may be declared while it is followed. It throws `not_allowed` or `log_masked`. */
 function guardLog(
   context: LogRequest,
@@ -98,7 +91,7 @@ function guardLog(
   let isRevealed = false;
   return async () => {
     if ((await findTextHider(context, report)) !== undefined)
-      throw new ApiError({ code: 'not_allowed' }, 'This log may quote a task in a queue that you cannot access.');
+      throw notAllowed('This log may quote a task in a queue that you cannot access.');
     if (isRevealed || (!isEncrypted && (await findMasks(context, report)) === undefined)) return;
     if (!wantsRealValues(context, report.spec.queue)) {
       const advice = 'Reveal it with the "reveal" right.';
@@ -138,7 +131,7 @@ function buildSources(context: LogRequest): LogSources {
 }
 
 function noSuchAttempt(started: number): ApiError {
-  const had = started === 0 ? 'no attempts yet' : `${started} ${started === 1 ? 'attempt' : 'attempts'}`;
+  const had = started === 0 ? 'no attempts yet' : countText(started, 'attempt');
   return new ApiError({ code: 'not_found' }, `No such attempt. The task has had ${had}.`);
 }
 
@@ -164,13 +157,13 @@ async function* readOutput(
   const sources = buildSources(context);
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first ? (from ?? 0) : 0;
-    const until = follows(context) ? 'to its end' : 'so far';
+    const until = wanted.follow ? 'to its end' : 'so far';
     const report = yield* onlyText(
       streamAttemptLog(sources, { attempt, until, signal, wait, decrypt, from: start }),
       admit,
     );
     const isFinished = report?.status !== undefined && attempt >= splitAttempts(report).attempts;
-    if (report === undefined || !follows(context) || isFinished || wanted.attempt !== undefined) return;
+    if (report === undefined || !wanted.follow || isFinished || wanted.attempt !== undefined) return;
   }
 }
 

@@ -1,16 +1,14 @@
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { withCallerTrace } from '@reeve/sdk/following';
-import { checkStoredTask } from '@reeve/sdk/requests';
 import * as z from 'zod';
-import { foreignTaskError, formatAuthor } from '../../../auth/caller.ts';
+import { formatAuthor } from '../../../auth/caller.ts';
 import { ApiError } from '../../api-error.ts';
 import { isReplay, KEY_HEADER, withDerivedIds } from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../../route.ts';
-import { authorField } from '../../schemas/author-field.ts';
+import { authorField } from '../../schemas/request-fields.ts';
 import { submitted } from '../../schemas/responses.ts';
-import { pickTaskSchema } from '../../schemas/task-request.ts';
-import { validate } from '../../schemas/validate.ts';
-import { authorizeSubmit, findForeignIds } from '../../tasks/authorize-submit.ts';
+import { parseTaskRequest } from '../../schemas/task-request.ts';
+import { authorizeTasks } from '../../tasks/authorize-submit.ts';
 import { toSubmitResponse } from '../../tasks/submit-task.ts';
 
 const TASKS_MAX = 1_000;
@@ -36,8 +34,7 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
   run: async (context) => {
     const { state, caller, body, signal } = context;
     const requests = body.tasks.map((task, index) => withCallerTrace(parseTask(task, index), context.headers));
-    for (const request of requests) await authorizeSubmit(context, request);
-    if ((await findForeignIds(context, requests)).size > 0) throw foreignTaskError(caller);
+    await authorizeTasks(context, requests);
     if (body.dryRun) return { tasks: [] };
     const tasks = await state.reeve.submitAll(await withDerivedIds(context, requests), {
       signal,
@@ -52,10 +49,7 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
 /** @throws ReeveError `invalid_task`, with the index */
 function parseTask(given: unknown, index: number): TaskRequest {
   try {
-    const schema = pickTaskSchema(given);
-    const request = validate<unknown>(schema, given, Object.keys(schema.shape)) as TaskRequest;
-    checkStoredTask(request);
-    return request;
+    return parseTaskRequest(given);
   } catch (error) {
     if (!(error instanceof ApiError || error instanceof ReeveError)) throw error;
     const { advice } = error.facts;

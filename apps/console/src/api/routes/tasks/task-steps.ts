@@ -10,9 +10,8 @@ import { maskedField, rejectMask, showView } from '../../../sensitive/reveal.ts'
 import { SHARED_HEADER } from '../../freshness.ts';
 import { KEY_HEADER, runOnce } from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../../route.ts';
-import { authorField } from '../../schemas/author-field.ts';
+import { authorField, requestIdField, waitField } from '../../schemas/request-fields.ts';
 import { sentSignal, taskSteps } from '../../schemas/step-responses.ts';
-import { requestIdField, waitField } from '../../schemas/wait-field.ts';
 import { openRequestedTask, parseTaskId, readRequestedSteps, readRequestedTask } from '../../tasks/requested-task.ts';
 
 export const TASK_STEP_ROUTES: readonly ApiRoute[] = [

@@ -4,7 +4,7 @@ import { createStreamResponse, type SubmittedTask } from '@reeve/sdk/following';
 import { isStreamName, STREAM_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import {
-  auditReveal,
+  auditRevealOnce,
   findRevealedKeys,
   maskEvents,
   maskedError,
@@ -13,6 +13,7 @@ import {
   wantsRealValues,
 } from '../../../sensitive/reveal.ts';
 import { type ApiRoute, route } from '../../route.ts';
+import { flagParameter } from '../../schemas/request-fields.ts';
 import { LAST_EVENT_HEADER, streamFields, toStreamRequest } from '../../schemas/stream-query.ts';
 import { readRequestedTask } from '../../tasks/requested-task.ts';
 
@@ -33,17 +34,11 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
       .optional()
       .describe('Stream name; may be repeated. Default: all streams.'),
     ...streamFields,
-    state: z.enum(['', 'true', 'false']).optional().describe('Also send whether the task is waiting or running.'),
-    waits: z
-      .enum(['', 'true', 'false'])
-      .optional()
-      .describe('Also send the open signal waits, and each change of them.'),
-    maskPaths: z
-      .enum(['', 'true', 'false'])
-      .optional()
-      .describe(
-        'Mask the sensitive paths of the published state and the result, but not the chunks, as for a task token.',
-      ),
+    state: flagParameter.describe('Also send whether the task is waiting or running.'),
+    waits: flagParameter.describe('Also send the open signal waits, and each change of them.'),
+    maskPaths: flagParameter.describe(
+      'Mask the sensitive paths of the published state and the result, but not the chunks, as for a task token.',
+    ),
     ...maskedField,
   }),
   headers: LAST_EVENT_HEADER,
@@ -53,15 +48,10 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
     const { state, query, signal, whileWaiting } = context;
     const { taskId, spec } = await readRequestedTask(context);
     const task = state.reeve.task(taskId) as SubmittedTask;
-    const isOn = (flag = 'false') => flag !== 'false';
-    let auditing: Promise<void> | undefined;
-    const audit = () => {
-      auditing ??= auditReveal(context, 'task', taskId);
-      return auditing;
-    };
+    const audit = auditRevealOnce(context, taskId);
     const keys = await findRevealedKeys(context, spec);
     const choose = async (masked: FollowedEvent, real: FollowedEvent) => {
-      if (query.masked || (isOn(query.maskPaths) && real.type !== 'chunk')) return masked;
+      if (query.masked || (query.maskPaths && real.type !== 'chunk')) return masked;
       if (!wantsRealValues(context, spec.queue)) throw maskedError(context, 'stream', taskId);
       await audit();
       return real;
@@ -69,7 +59,7 @@ export const TASK_STREAM_ROUTE: ApiRoute = route({
     const { after, name } = query;
     const request = toStreamRequest(context);
     const streams = name === undefined ? undefined : [name].flat();
-    const options = { after, streams, waits: isOn(query.waits), state: isOn(query.state) };
+    const options = { after, streams, waits: query.waits === true, state: query.state === true };
     // The response counts as a stream until the client has left.
     return new Promise((resolve, reject) => {
       whileWaiting(async (stopping) => {

@@ -5,7 +5,7 @@ import { hasRight, requireRight } from '../../../auth/caller.ts';
 import { readBearer } from '../../../auth/guard.ts';
 import { hashKey } from '../../../auth/tokens/token-store.ts';
 import { findMasks } from '../../../sensitive/open-masker.ts';
-import { ApiError } from '../../api-error.ts';
+import { notAllowed } from '../../api-error.ts';
 import { type ApiRoute, route } from '../../route.ts';
 import { readRequestedTask } from '../../tasks/requested-task.ts';
 
@@ -38,7 +38,7 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
     const key = readBearer(headers);
     if (key === undefined) {
       const advice = 'Send "Authorization: Bearer KEY".';
-      throw new ApiError({ code: 'not_allowed', advice }, 'Only an API key can create a task token, not a session.');
+      throw notAllowed('Only an API key can create a task token, not a session.', advice);
     }
     const { expiresMs, ...grant } = parseTokenOptions(body);
     if (grant.signals.length > 0) requireRight(caller, 'submit');
@@ -53,7 +53,7 @@ export const TASK_TOKEN_ROUTE: ApiRoute = route({
     if (needsReveal && (await findMasks(context, { spec })) !== undefined) {
       const advice = 'Create the token with an API key that has the "reveal" right.';
       const message = `Task ${taskId} has sensitive values, so its streams require the "reveal" right.`;
-      throw new ApiError({ code: 'not_allowed', advice }, message);
+      throw notAllowed(message, advice);
     }
     const expiresAt = Math.min(Date.now() + expiresMs, caller.expiresAt ?? Number.POSITIVE_INFINITY);
     const claims = { ...grant, taskId, submittedAt: spec.submittedAt, expiresAt, keyHash: hashKey(key) };

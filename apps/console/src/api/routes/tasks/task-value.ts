@@ -13,7 +13,7 @@ import {
   type ViewContext,
   wantsRealValues,
 } from '../../../sensitive/reveal.ts';
-import { ApiError } from '../../api-error.ts';
+import { invalidArgument } from '../../api-error.ts';
 import { type ApiRoute, route } from '../../route.ts';
 import { maskedMark } from '../../schemas/response-fields.ts';
 import { readRequestedTask } from '../../tasks/requested-task.ts';
@@ -34,13 +34,9 @@ export const TASK_VALUE_ROUTE: ApiRoute = route({
   }),
   response: z.object({ value: z.unknown(), masked: maskedMark }).meta({ id: 'TaskValue' }),
   run: async (context) => {
-    const {
-      state,
-      signal,
-      query: { of, step, masked },
-    } = context;
-    if (of !== undefined && step !== undefined)
-      throw new ApiError({ code: 'invalid_argument' }, 'Give either "of" or "step".');
+    const { state, signal } = context;
+    const { of, step, masked } = context.query;
+    if (of !== undefined && step !== undefined) throw invalidArgument('Give either "of" or "step".');
     const part = step === undefined ? (of ?? 'result') : { step };
     const report = await hideForeignTexts(context, await readRequestedTask(context));
     // Mask the report of a failed task first, because the error about its missing result quotes the task's error

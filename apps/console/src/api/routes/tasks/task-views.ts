@@ -1,4 +1,6 @@
+import { ignoreCodes } from '@reeve/base';
 import type { TaskId } from '@reeve/sdk';
+import { ReeveError } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { ANY_SIGNAL, countTasks, type IndexFilter, selectTimeline, type TaskIndex } from '@reeve/task-index';
 import { TaskStore } from '@reeve/task-store';
@@ -6,13 +8,17 @@ import * as z from 'zod';
 import { restrictFilter } from '../../../auth/caller.ts';
 import { hideForeignErrors } from '../../../auth/foreign-errors.ts';
 import { describeLoading, describeSearchRange } from '../../../console-state.ts';
+import { maskedField, showTask } from '../../../sensitive/reveal.ts';
+import { excerpt } from '../../excerpt.ts';
 import { type ApiRoute, route } from '../../route.ts';
+import { countParameter } from '../../schemas/request-fields.ts';
+import { taskReport } from '../../schemas/responses.ts';
 import * as responses from '../../schemas/run-responses.ts';
 import { filterFields } from '../../schemas/task-filter.ts';
 import { archivedField, countWithArchived } from '../../tasks/archived-counts.ts';
 import { findArchived, indexArchivedChildren } from '../../tasks/archived-tasks.ts';
 import { previewWork } from '../../tasks/payload-preview.ts';
-import { parseTaskId } from '../../tasks/requested-task.ts';
+import { parseTaskId, readRequestedTask } from '../../tasks/requested-task.ts';
 import { restrictSearch } from '../../tasks/restrict-search.ts';
 import { toTaskSummary } from '../../tasks/task-summary.ts';
 
@@ -56,7 +62,7 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
       id: z
         .union([z.string(), z.array(z.string()).max(PREVIEWS_MAX)])
         .transform((given) => [given].flat().map(parseTaskId))
-        .meta({ description: `Task id. Repeat it for up to ${PREVIEWS_MAX} tasks.` }),
+        .describe(`Task id. Repeat it for up to ${PREVIEWS_MAX} tasks.`),
     }),
     response: responses.taskPreviews,
     run: async (context) => {
@@ -89,13 +95,7 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
       state: filterFields.state,
       phase: filterFields.phase,
       step: z.string().min(1).max(256).optional().describe('Only the tasks of this workflow step.'),
-      limit: z.coerce
-        .number()
-        .int()
-        .min(1)
-        .max(CHILDREN_MAX)
-        .default(CHILDREN_DEFAULT)
-        .describe('Maximum number of children.'),
+      limit: countParameter(CHILDREN_MAX).default(CHILDREN_DEFAULT).describe('Maximum number of children.'),
     }),
     response: responses.taskChildren,
     run: async (context) => {
@@ -116,6 +116,38 @@ export const TASK_VIEW_ROUTES: readonly ApiRoute[] = [
         ...describeLoading(state),
         ...describeSearchRange(state, all),
       };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/tasks/find',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'findTask',
+    summary: 'Get the task that last took a deduplication key',
+    description: 'Requires exactly one of `handler`, `workflow` and `scope`. History is not searched.',
+    query: z.strictObject({
+      unique: z.string().describe('Key of the "unique" or "debounce" option.'),
+      handler: z.string().optional().describe('Handler of the task.'),
+      workflow: z.string().optional().describe('Name of the workflow.'),
+      scope: z
+        .enum(['all', 'commands'])
+        .optional()
+        .describe('"all" for a key with that scope, "commands" for a command.'),
+      ...maskedField,
+    }),
+    response: taskReport,
+    run: async (context) => {
+      const { state, signal } = context;
+      const { masked: _, view: __, ...query } = context.query;
+      const task = await state.reeve.find(query, { signal });
+      // Deduplication keys can be guessed, so an API key must not learn of those in other queues.
+      const report =
+        task &&
+        (await readRequestedTask({ ...context, params: { id: task.taskId } }).catch(ignoreCodes('not_allowed')));
+      if (report === undefined)
+        throw new ReeveError({ code: 'task_unknown' }, `No task has the deduplication key "${excerpt(query.unique)}".`);
+      return showTask(context, report);
     },
   }),
 ];

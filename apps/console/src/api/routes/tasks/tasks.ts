@@ -1,10 +1,10 @@
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
 import { changeTasks } from '@reeve/sdk/changing';
 import { getSession, SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
-import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
+import { failuresSince, GROUP_KEYS, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
-import { LineAudit } from '../../../audit/audit-request.ts';
+import { LineAudit, summarizeSubmission } from '../../../audit/audit-request.ts';
 import { formatAuthor, hasRight } from '../../../auth/caller.ts';
 import { hideForeignErrors } from '../../../auth/foreign-errors.ts';
 import { describeLoading, describeSearchRange } from '../../../console-state.ts';
@@ -19,8 +19,15 @@ import {
   SUBMIT_KEY_HEADER,
 } from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, ExistingResponse, type RequestContext, route, VALUE_BODY_BYTES_MAX } from '../../route.ts';
-import { authorField } from '../../schemas/author-field.ts';
-import { cancelFields, dryRetryField, listRetryFlags, retryFields } from '../../schemas/change-fields.ts';
+import {
+  authorField,
+  cancelFields,
+  countParameter,
+  dryRetryField,
+  listRetryFlags,
+  retryFields,
+  wordsParameter,
+} from '../../schemas/request-fields.ts';
 import * as responses from '../../schemas/responses.ts';
 import { toRetryResponse } from '../../schemas/retry-plan.ts';
 import { filterFields } from '../../schemas/task-filter.ts';
@@ -28,14 +35,12 @@ import { submitRequest } from '../../schemas/task-request.ts';
 import { parseTime } from '../../schemas/time-input.ts';
 import { archivedField, groupFailuresWithArchived } from '../../tasks/archived-counts.ts';
 import { listTasks, summarizeByIds } from '../../tasks/archived-tasks.ts';
-import { summarizeSubmission } from '../../tasks/audit-details.ts';
 import { authorizeSubmit, findForeignIds } from '../../tasks/authorize-submit.ts';
 import { openRequestedTask, parseTaskId, readAwaitedTask, readRequestedTask } from '../../tasks/requested-task.ts';
 import { restrictSearch } from '../../tasks/restrict-search.ts';
 import { submitLines } from '../../tasks/submit-lines.ts';
 import { submit, submitByKey, toSubmitResponse } from '../../tasks/submit-task.ts';
 import { OMITTED } from '../../tasks/task-summary.ts';
-import { FIND_TASK_ROUTE } from './find-task.ts';
 import { TASK_BATCH_ROUTE } from './task-batch.ts';
 import { TASK_VALUE_ROUTE, withResult } from './task-value.ts';
 
@@ -46,13 +51,13 @@ const GROUP_KEYS_MAX = 3;
 const IDS_MAX = 100;
 const DAY_MS = 24 * 3_600_000;
 
-const limit = z.coerce.number().int().min(1).max(PAGE_MAX).default(PAGE_DEFAULT).describe('Page size.');
+const limit = countParameter(PAGE_MAX).default(PAGE_DEFAULT).describe('Page size.');
 
 const ids = z
   .union([z.string(), z.array(z.string()).max(IDS_MAX)])
   .transform((given) => [given].flat().map(parseTaskId))
   .optional()
-  .meta({ description: 'Return only these task ids. Other filters are ignored.' });
+  .describe('Return only these task ids. Other filters are ignored.');
 
 /** A pagination cursor or a time. */
 const cursor = z
@@ -62,16 +67,13 @@ const cursor = z
     return time === undefined ? parseTaskId(text) : newTaskId(time, new Uint8Array(TASK_ID_RANDOM_BYTES));
   })
   .optional()
-  .meta({ description: 'Return tasks before this cursor (the "next" of the previous page) or before this time.' });
+  .describe('Return tasks before this cursor (the "next" of the previous page) or before this time.');
 
-/** A comma-separated list of fields to group by. */
-const groupKeys = z.string().transform((text, context) => {
-  const keys = text.split(',') as GroupKey[];
-  if (keys.length <= GROUP_KEYS_MAX && keys.every((key) => GROUP_KEYS.includes(key))) return keys;
-  const message = `must be a comma-separated list of up to ${GROUP_KEYS_MAX} of: ${GROUP_KEYS.join(', ')}`;
-  context.issues.push({ code: 'custom', message, input: text });
-  return z.NEVER;
-});
+const groupKeys = wordsParameter(
+  GROUP_KEYS,
+  `must be a comma-separated list of up to ${GROUP_KEYS_MAX} of: ${GROUP_KEYS.join(', ')}`,
+  GROUP_KEYS_MAX,
+);
 
 const READ_ROUTES: readonly ApiRoute[] = [
   route({
@@ -356,10 +358,10 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-export const TASK_ROUTES = [...READ_ROUTES, FIND_TASK_ROUTE, TASK_VALUE_ROUTE, ...WRITE_ROUTES, TASK_BATCH_ROUTE];
+export const TASK_ROUTES = [...READ_ROUTES, TASK_VALUE_ROUTE, ...WRITE_ROUTES, TASK_BATCH_ROUTE];
 
 /** The write checks this too, but reports only that the task is unfinished, and does not cover an archived task. */
-async function requireSameRun(context: RequestContext<unknown, unknown>, finishedUntil: number): Promise<void> {
+async function requireSameRun(context: RequestContext, finishedUntil: number): Promise<void> {
   const { taskId, status } = await readRequestedTask(context);
   if (status === undefined || status.finishedAt <= finishedUntil) return;
   const message = `Task ${taskId} has run again in the meantime, with the outcome "${status.outcome}".`;
@@ -367,11 +369,7 @@ async function requireSameRun(context: RequestContext<unknown, unknown>, finishe
 }
 
 /** Resolves when the task finishes or the timeout expires. */
-async function waitFor(
-  context: RequestContext<unknown, unknown>,
-  timeoutMs: number,
-  stopping: AbortSignal,
-): Promise<void> {
+async function waitFor(context: RequestContext, timeoutMs: number, stopping: AbortSignal): Promise<void> {
   const signal = AbortSignal.any([context.signal, stopping]);
   try {
     await SubmittedTask.awaitStatus(context.state.reeve.task(parseTaskId(context.params.id)), { timeoutMs, signal });

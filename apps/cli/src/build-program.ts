@@ -1,10 +1,9 @@
 import { withConnectionOptions } from '@reeve/command/settings';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { groups } from './command-table.ts';
-import { type Act, examples } from './commands/action.ts';
+import { type Act, CliCommand } from './commands/action.ts';
 
-const EXIT_CODES_HELP = `
-Exit codes:
+const EXIT_CODES_HELP = `Exit codes:
   0         Success
   1         A task or check failed
   2         Invalid usage or input
@@ -20,7 +19,7 @@ Exit codes:
 /** The commander program and the arguments for it to parse. */
 export interface BuiltProgram {
   readonly program: Command;
-  /** The arguments without the user's command after "--", which the action already holds. */
+  /** The arguments without the user's command after "--", which the context holds. */
   readonly own: readonly string[];
   /** Whether the command accepts a user command. If so, the operands may include one whose "--" was forgotten. */
   readonly acceptsUserCommand: boolean;
@@ -33,14 +32,16 @@ interface ProgramOptions {
 
 /** Builds the program with only the command that `words` names, or with all commands if it names no known one. */
 export async function buildProgram(words: readonly string[], { act, version }: ProgramOptions): Promise<BuiltProgram> {
-  const program = new Command('reeve')
+  const actWithLine: Act = (command, work) => act(command, (context) => work({ ...context, line }));
+  const program = new CliCommand(actWithLine, 'reeve')
     .description('Reeve is a distributed task scheduler with a built-in, ZooKeeper-compatible coordinator.')
     .configureOutput({ writeErr: () => {} })
     .exitOverride()
     .showSuggestionAfterError()
     .helpOption('-h, --help', 'Show help')
     .helpCommand('help [command]', 'Show help for a command.')
-    .addHelpText('after', examples('reeve up', 'reeve submit --wait -- echo hello', 'reeve status') + EXIT_CODES_HELP);
+    .examples('reeve up', 'reeve submit --wait -- echo hello', 'reeve status')
+    .addHelpText('after', EXIT_CODES_HELP);
   withConnectionOptions(program);
   const argv = expandNamespaceFlag(program, words);
   const [name = '', part = ''] = findOperands(program, argv);
@@ -51,7 +52,7 @@ export async function buildProgram(words: readonly string[], { act, version }: P
   const { own, line } = acceptsUserCommand ? splitLine(argv) : { own: argv };
   for (const { heading, rows } of groups) {
     program.commandsGroup(heading);
-    for (const { names, load } of rows) if (!isKnown || names.includes(name)) (await load())(program, act, line);
+    for (const { names, load } of rows) if (!isKnown || names.includes(name)) (await load())(program);
   }
   return { program, own, acceptsUserCommand };
 }

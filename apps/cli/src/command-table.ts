@@ -1,13 +1,9 @@
-import type { Command } from 'commander';
-import type { Act } from './commands/action.ts';
-
-/** Registers commands on the program. `line` holds the arguments after "--", for commands that run a user command. */
-type RegisterCommands = (program: Command, act: Act, line?: readonly string[]) => void;
+import type { CliCommand } from './commands/action.ts';
 
 /** Commands that are loaded together. */
 interface CommandModule {
   readonly names: readonly string[];
-  readonly load: () => Promise<RegisterCommands>;
+  readonly load: () => Promise<(program: CliCommand) => void>;
   /** Full names of the commands that accept a user command after "--". Reeve does not parse its options. */
   readonly lines?: readonly string[];
 }

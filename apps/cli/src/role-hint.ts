@@ -2,7 +2,6 @@ import type { Refused } from '@reeve/access';
 import { codeOf } from '@reeve/base';
 import { CliError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 
 /** The role that each of these commands needs. The viewer role would allow connecting but nothing else. */
 const ROLES_OF_COMMANDS: Readonly<Record<string, string>> = {
@@ -20,8 +19,7 @@ export async function addRoleHint(error: unknown, root: string, command = ''): P
   const { missingRole } = await import('@reeve/access');
   const missing = missingRole(error, root, ROLES_OF_COMMANDS[command]);
   if (missing === undefined) return error;
-  const facts = { code: 'no_auth', exitCode: EXIT_CODES.refused, advice: missing.advice } as const;
-  return new CliError(facts, missing.message, { cause: error });
+  return new CliError({ code: 'no_auth', advice: missing.advice }, missing.message, { cause: error });
 }
 
 /** A failed operation on one of several znodes. */

@@ -1,57 +1,60 @@
 import { CodedError } from '@reeve/base';
 import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
 
-/** Error codes raised by the CLI itself rather than by the SDK. */
-type CliErrorCode =
-  | 'usage'
-  | 'input_invalid'
-  | 'child_failed'
-  | 'command_failed'
-  | 'not_obtained'
-  | 'lost'
-  | 'not_found'
-  | 'config_refused'
-  | 'stopped_late'
-  | 'interrupted'
-  | 'deadline_exceeded'
-  | 'different'
-  | 'unreachable'
-  | 'auth_failed'
-  | 'no_auth'
-  | 'refused';
+/** Error codes raised by the CLI itself rather than by the SDK, with their exit codes. */
+const CLI_ERRORS = {
+  usage: EXIT_CODES.usage,
+  input_invalid: EXIT_CODES.usage,
+  child_failed: EXIT_CODES.failed,
+  command_failed: EXIT_CODES.failed,
+  not_obtained: EXIT_CODES.timedOut,
+  lost: EXIT_CODES.lost,
+  not_found: EXIT_CODES.notFound,
+  config_refused: EXIT_CODES.refused,
+  stopped_late: EXIT_CODES.failed,
+  interrupted: EXIT_CODES.interrupted,
+  deadline_exceeded: EXIT_CODES.timedOut,
+  different: EXIT_CODES.failed,
+  unreachable: EXIT_CODES.unreachable,
+  auth_failed: EXIT_CODES.refused,
+  no_auth: EXIT_CODES.refused,
+  refused: EXIT_CODES.refused,
+} as const;
 
 export interface CliFacts {
-  readonly code: CliErrorCode;
-  readonly exitCode: ExitCode;
+  readonly code: keyof typeof CLI_ERRORS;
+  /** Overrides the exit code that belongs to `code`. */
+  readonly exitCode?: ExitCode;
   /** How to fix the problem. Printed on the second line. */
   readonly advice?: string;
   readonly taskId?: string;
 }
 
 /** An error raised by the CLI. Its message is the first line of the error output. */
-export class CliError extends CodedError<CliFacts> {}
+export class CliError extends CodedError<CliFacts> {
+  get exitCode(): ExitCode {
+    return this.facts.exitCode ?? CLI_ERRORS[this.facts.code];
+  }
+}
 
 /** Creates the error for invalid arguments or input. */
 export function usageError(message: string, advice?: string): CliError {
-  return new CliError(
-    { code: 'usage', exitCode: EXIT_CODES.usage, ...(advice === undefined ? {} : { advice }) },
-    message,
-  );
+  return new CliError({ code: 'usage', ...(advice && { advice }) }, message);
 }
 
 /** Creates the error for a valid request that is unsafe or impossible now. */
-export function refusal(message: string, advice: string): CliError {
-  return new CliError({ code: 'refused', exitCode: EXIT_CODES.refused, advice }, message);
+export function refusal(message: string, advice?: string): CliError {
+  return new CliError({ code: 'refused', ...(advice && { advice }) }, message);
 }
 
 /** Creates the error for a named object that does not exist. */
 export function notFound(message: string, advice?: string): CliError {
-  return new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, ...(advice && { advice }) }, message);
+  return new CliError({ code: 'not_found', ...(advice && { advice }) }, message);
 }
 
 /** Creates the error for a command that Ctrl-C interrupted. */
 export function interrupted(details: Pick<CliFacts, 'advice' | 'taskId'> = {}): CliError {
-  return new CliError({ code: 'interrupted', exitCode: EXIT_CODES.interrupted, ...details }, 'Interrupted');
+  return new CliError({ code: 'interrupted', ...details }, 'Interrupted');
 }
 
 const QUOTED_MAX = 200;

@@ -18,6 +18,8 @@ export interface Context {
   readonly stop: AbortSignal;
   /** Aborted with `stop`, and when the reader closes standard output. */
   readonly signal: AbortSignal;
+  /** The arguments after "--", for a command that runs a user command. */
+  readonly line?: readonly string[] | undefined;
   /** Present for a command that is audited. */
   readonly onChange?: (change: ReportedChange) => void;
 }

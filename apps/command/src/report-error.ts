@@ -141,7 +141,7 @@ export function toReport(error: unknown): Report {
   // Drop a stack trace from user code that is quoted in the message.
   const [message = ''] = withoutPasswords(messageOf(error)).split(/\n[ \t]+at /, 1);
   if (error instanceof CliError) {
-    return { exitCode: error.facts.exitCode, code: error.code, message, ...errorDetails(error.facts) };
+    return { exitCode: error.exitCode, code: error.code, message, ...errorDetails(error.facts) };
   }
   // Other coded errors count as refusals. Their message or advice explains the fix.
   if (error instanceof CodedError) {

@@ -1,6 +1,5 @@
 import { sleep } from '@reeve/base/timers';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import type { Child } from '@reeve/command/processes/child';
 import { connect, type Reeve, type TaskHandle, type TaskId, type TaskStatus } from '@reeve/sdk';
 import { UNSECURED } from '@reeve/sdk-core/connecting';
@@ -195,7 +194,7 @@ export class Scenario {
       await sleep(POLL_MS);
     }
     throw new CliError(
-      { code: 'different', exitCode: EXIT_CODES.failed },
+      { code: 'different' },
       'No worker has a task to interrupt: the files were processed too quickly',
     );
   }

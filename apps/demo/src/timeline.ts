@@ -1,7 +1,6 @@
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, connect, type WatchedEvent } from '@reeve/client';
 import { CliError, interrupted } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { Layout, type TaskId } from '@reeve/tasks';
 
 /** An observed assignment. */
@@ -114,5 +113,5 @@ const POLL_MS = 100;
 
 function timeoutError(what: string, timeoutMs: number): CliError {
   const message = `Timed out after ${timeoutMs / 1000} s waiting for ${what}`;
-  return new CliError({ code: 'different', exitCode: EXIT_CODES.failed }, message);
+  return new CliError({ code: 'different' }, message);
 }

@@ -6,7 +6,8 @@ import { CliError, refusal, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { clientTls } from '@reeve/command/input/tls-files';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { renderTable, showTable } from '@reeve/command/output/table';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
 import { ensembleView, listActiveMembers, parseAddresses, queryEnsemble, queryMember } from '@reeve/console/ensemble';
@@ -37,12 +38,12 @@ const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set([
   'reconfig_in_progress',
 ]);
 
-const COLUMNS = [
-  { head: 'ID', text: ({ id }: Member) => String(id), align: 'right' },
-  { head: 'HOST', text: ({ host }: Member) => host },
-  { head: 'ROLE', text: ({ role }: Member) => role },
-  { head: 'ADDRESS', text: ({ address }: Member) => address.replace(/:(participant|observer)/, '') },
-] as const;
+const COLUMNS: readonly Column<Member>[] = [
+  { head: 'ID', text: ({ id }) => String(id), align: 'right' },
+  { head: 'HOST', text: ({ host }) => host },
+  { head: 'ROLE', text: ({ role }) => role },
+  { head: 'ADDRESS', text: ({ address }) => address.replace(/:(participant|observer)/, '') },
+];
 
 /** A refusal that may pass, such as a new member that is still catching up. */
 class NotReady extends CliError {}
@@ -55,13 +56,11 @@ export interface ChangeRequest {
 }
 
 /** `reeve coordinator members list`. */
-export async function listMembers(context: Context): Promise<ExitCode> {
+export async function listMembers(context: Context): Promise<void> {
   const { output } = context;
   const { members } = await withEnsemble(context, readMembership);
-  if (output.format === 'json') for (const member of members) await output.json(member);
-  else if (members.length === 0) output.note('This is a single coordinator, not an ensemble.');
-  else await output.line(renderTable(COLUMNS, members, output));
-  return EXIT_CODES.ok;
+  await showTable(output, COLUMNS, members);
+  if (members.length === 0) output.note('This is a single coordinator, not an ensemble.');
 }
 
 /** `reeve coordinator members add`, `remove` and `replace`. */
@@ -152,7 +151,7 @@ async function requireInSync({ settings }: Context, joining: Member): Promise<vo
   const views = await Promise.all(addresses.map((address) => queryMember(address, tls)));
   if (listActiveMembers(ensembleView(views))?.has(joining.id) ?? views[0]?.state === 'serving') return;
   const advice = 'Check its log, its myid file and its ports. Run the command again to keep waiting.';
-  const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice } as const;
+  const facts = { code: 'deadline_exceeded', advice } as const;
   throw new NotReady(facts, `Coordinator ${describeMember(joining)} is a member, but has not caught up yet`);
 }
 
@@ -170,8 +169,7 @@ function explainRefusal(error: unknown): unknown {
   switch (codeOf(error)) {
     case 'no_auth': {
       const advice = 'Pass the credentials of the superUser in zoo.cfg, as in --auth @cluster/super.auth.';
-      const facts = { code: 'no_auth', exitCode: EXIT_CODES.refused, advice } as const;
-      return new CliError(facts, 'Only the super user can change the members');
+      return new CliError({ code: 'no_auth', advice }, 'Only the super user can change the members');
     }
     case 'reconfig_disabled':
       return refusal(

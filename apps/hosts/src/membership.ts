@@ -1,7 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { bracketIpv6 } from '@reeve/base';
-import { CliError, quote, refusal, usageError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { notFound, quote, refusal, usageError } from '@reeve/command/cli-error';
 
 /** A member of the ensemble. */
 export interface Member {
@@ -63,7 +62,7 @@ export function findMember(members: readonly Member[], given: string): Member {
   if (other !== undefined) throw usageError(`Several members run on ${quote(given)}`, 'Pass the id of the member.');
   if (found !== undefined) return found;
   const advice = `The members are ${members.map(describeMember).join(', ')}.`;
-  throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound, advice }, `Member ${quote(given)} not found`);
+  throw notFound(`Member ${quote(given)} not found`, advice);
 }
 
 /** Whether the ensemble already has the result of the change. */

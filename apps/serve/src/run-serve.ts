@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { type Logger, messageOf } from '@reeve/base';
@@ -8,6 +7,7 @@ import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { isLoopback } from '@reeve/command/input/listen-host';
 import { readTextSync } from '@reeve/command/input/text-input';
 import { runnerUser } from '@reeve/command/input/user';
+import { untilAborted } from '@reeve/command/processes/interruptible';
 import { createFile, makeDataDirectory } from '@reeve/command/processes/make-data-directory';
 import { shrinkWhenIdle } from '@reeve/command/processes/shrink-when-idle';
 import type { RunnerUser } from '@reeve/worker';
@@ -58,7 +58,7 @@ async function supervise(context: Context, options: SupervisorOptions): Promise<
   });
   const killAll = () => supervisor.kill();
   process.once('exit', killAll);
-  const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
+  const stopped = untilAborted(stop);
   try {
     await Promise.race([stopped, supervisor.start(server.gateway)]);
     if (!stop.aborted) await announce(context, { ...options, supervisor, server });

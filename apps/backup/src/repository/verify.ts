@@ -1,6 +1,5 @@
 import { eachLimited, messageOf } from '@reeve/base';
 import { CliError, quote } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { BackupError } from '../backup-error.ts';
 import type { StageProgress } from '../stage-progress.ts';
 import type { ListedBackup, Manifest } from './manifest.ts';
@@ -40,7 +39,7 @@ export async function findBackup(repository: Repository, id: string | undefined)
   const backups = await repository.listBackups();
   const found = selectBackup(backups, id);
   if (found !== undefined) return found;
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound } as const;
+  const facts = { code: 'not_found' } as const;
   if (backups.length > 0)
     throw new CliError({ ...facts, advice: CHOICE_ADVICE }, `${repository.name} has no backup ${quote(id ?? '')}`);
   throw new CliError(

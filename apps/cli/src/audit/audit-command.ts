@@ -1,6 +1,6 @@
 import { messageOf } from '@reeve/base';
 import { type Context, type ReportedChange, withClient, withoutNamespace } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { toReport } from '@reeve/command/report-error';
 import { recordEvents } from '@reeve/operations/audit/write-audit';
@@ -19,7 +19,7 @@ interface Invocation {
 type Ending = Pick<AuditEvent, 'outcome' | 'reason'>;
 
 /** Runs a command that changes something, and records it in the audit log, also if it fails or is interrupted. */
-export async function runAudited(invocation: Invocation, context: Context, work: Work): Promise<ExitCode | undefined> {
+export async function runAudited(invocation: Invocation, context: Context, work: Work): ReturnType<Work> {
   const { dryRun, wait } = invocation.command.opts();
   if (dryRun === true) return work(context);
   const changes: ReportedChange[] = [];

@@ -1,6 +1,5 @@
 import { readJson } from '@reeve/base';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { readTask } from '@reeve/command/input/task-object';
 import type { TaskRequest } from '@reeve/sdk';
 
@@ -21,5 +20,5 @@ export function parseBulkLine(text: string, place: LineLocation): TaskRequest {
 
 export function invalidTaskFile(message: string): CliError {
   const advice = 'Write one task per line, such as {"handler": "resize", "payload": {…}} or {"argv": ["ls", "-l"]}.';
-  return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, message);
+  return new CliError({ code: 'input_invalid', advice }, message);
 }

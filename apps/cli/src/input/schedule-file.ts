@@ -1,6 +1,5 @@
 import { messageOf } from '@reeve/base';
 import { CliError, quote } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { durationField, type Parsed, readAs, readTask, TASK_FIELDS } from '@reeve/command/input/task-object';
 import { type PathSegment, readYaml, type ScalarKind } from '@reeve/command/input/yaml';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
@@ -135,5 +134,5 @@ async function readSchedule(name: string, value: unknown, context: FileContext):
 }
 
 function invalidFile(message: string): CliError {
-  return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice: `Example:\n${EXAMPLE}` }, message);
+  return new CliError({ code: 'input_invalid', advice: `Example:\n${EXAMPLE}` }, message);
 }

@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { isRecord } from '@reeve/base';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { inputName, isStandardInput } from '@reeve/command/input/contents';
 import { readTask, TASK_FIELDS } from '@reeve/command/input/task-object';
 import { readText } from '@reeve/command/input/text-input';
@@ -141,5 +140,5 @@ function isWorkflowHandler(handler: unknown): boolean {
 }
 
 function invalidFile(message: string): CliError {
-  return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice: `Example:\n${EXAMPLE}` }, message);
+  return new CliError({ code: 'input_invalid', advice: `Example:\n${EXAMPLE}` }, message);
 }

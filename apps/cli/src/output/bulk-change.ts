@@ -1,5 +1,6 @@
 import { count, formatTime, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
 import type { ChangeProgress, Selection } from '@reeve/sdk/changing';
 import type { Change, ChangeCounts, TaskGroup } from '@reeve/task-index';
@@ -49,14 +50,14 @@ export function countsText(
   ];
   if (tasks === 0) return ['No tasks match', ...left].join('\n');
   const others = by.length - GROUPS_MAX;
-  const columns = [
-    { head: 'TASKS', text: ({ tasks: some }: TaskGroup) => withThousands(some), align: 'right' as const },
+  const columns: readonly Column<TaskGroup>[] = [
+    { head: 'TASKS', text: ({ tasks: some }) => withThousands(some), align: 'right' },
     {
       head: 'HANDLER',
-      text: ({ handler, command }: TaskGroup) => handler ?? command ?? '?',
+      text: ({ handler, command }) => handler ?? command ?? '?',
       widthMax: COLUMN_WIDTH_MAX,
     },
-    { head: 'QUEUE', text: ({ queue }: TaskGroup) => queue ?? '?' },
+    { head: 'QUEUE', text: ({ queue }) => queue ?? '?' },
   ];
   return [
     `${count(tasks, 'task')}, submitted ${spanText(by)}`,

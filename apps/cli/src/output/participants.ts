@@ -1,6 +1,7 @@
 import { ago } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
-import { type Column, renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { Participant } from '@reeve/recipes';
 
 /** A holder or waiter in the `--who --json` output. */
@@ -25,9 +26,8 @@ export async function showParticipants(
     const { role, since, fence, path: znode, access } = one;
     return { role, ...(access !== undefined && { access }), ...parseDescription(one.data), since, fence, znode };
   });
-  if (output.format === 'json') for (const row of rows) await output.json(row);
-  else if (rows.length > 0) await output.line(renderTable(columns(output, Date.now()), rows, output));
-  else output.note('No holders or waiters.');
+  await showTable(output, columns(output, Date.now()), rows);
+  if (rows.length === 0) output.note('No holders or waiters.');
 }
 
 /** Formats a participant: `web-1, process 4711`. */

@@ -4,7 +4,6 @@ import { access, chmod, readFile, rename, rm, stat, writeFile } from 'node:fs/pr
 import { basename, dirname, join } from 'node:path';
 import { messageOf } from '@reeve/base';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import type { JsonValue } from '@reeve/configuration';
 import { toEnvironment } from './config-environment.ts';
 import { openTemplate } from './config-template.ts';
@@ -116,5 +115,5 @@ async function runCheck(check: string, file: string): Promise<void> {
 }
 
 function refused(message: string): CliError {
-  return new CliError({ code: 'config_refused', exitCode: EXIT_CODES.refused }, message);
+  return new CliError({ code: 'config_refused' }, message);
 }

@@ -1,6 +1,5 @@
 import { messageOf } from '@reeve/base';
 import { CliError, usageError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { readText } from '@reeve/command/input/text-input';
 import type { JsonValue } from '@reeve/configuration';
 
@@ -52,5 +51,5 @@ function toPath(path: Path | hbs.AST.Literal): Path {
 
 function print(value: unknown, location: string): unknown {
   if (value !== undefined) return value;
-  throw new CliError({ code: 'config_refused', exitCode: EXIT_CODES.refused }, `missing key ${location}`);
+  throw new CliError({ code: 'config_refused' }, `missing key ${location}`);
 }

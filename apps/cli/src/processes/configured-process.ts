@@ -1,8 +1,8 @@
-import { once } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@reeve/base';
-import { CliError } from '@reeve/command/cli-error';
+import { notFound } from '@reeve/command/cli-error';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { untilAborted } from '@reeve/command/processes/interruptible';
 import { type ConfigFollower, documentAt, type JsonValue } from '@reeve/configuration';
 import { toEnvironment } from './config-environment.ts';
 import type { ConfigFile } from './config-file.ts';
@@ -40,7 +40,7 @@ export class ConfiguredProcess {
     if (onChange !== 'nothing') follower.events.subscribe((event) => this.#onEvent(event.kind));
     await this.#prepare();
     let running = await this.#start();
-    const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
+    const stopped = untilAborted(stop);
     for (;;) {
       const changed = this.#hasChanged ? Promise.resolve() : new Promise<void>((resolve) => (this.#wake = resolve));
       const what = await Promise.race([
@@ -66,7 +66,7 @@ export class ConfiguredProcess {
     const { file, note } = this.#options;
     const missing = this.#options.keys.find((key) => this.#options.follower.get(key) === undefined);
     if (missing !== undefined) {
-      throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound }, `Config key ${missing} not found`);
+      throw notFound(`Config key ${missing} not found`);
     }
     this.#environment = this.#currentEnvironment();
     try {

@@ -1,8 +1,8 @@
-import { once } from 'node:events';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { CliError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { untilAborted } from '@reeve/command/processes/interruptible';
 import { answerProbes, instructions, onParentGone, type Probe, sendToParent } from '@reeve/command/processes/parent';
 import { shrinkWhenIdle } from '@reeve/command/processes/shrink-when-idle';
 
@@ -37,7 +37,7 @@ export async function serve({ output, stop }: Context, service: Service): Promis
   const { failed } = service;
   const end = AbortSignal.any([stop, parentGone.signal, ...(failed === undefined ? [] : [failed])]);
   const stopShrinking = shrinkWhenIdle({ releasesStartup: instructions !== undefined });
-  if (!end.aborted) await once(end, 'abort');
+  await untilAborted(end);
   stopShrinking();
   try {
     await stopInTime(service);
@@ -60,6 +60,5 @@ async function stopInTime(service: Service): Promise<void> {
 
 function shutdownTimeout(ms: number): CliError {
   const advice = 'The rest of the cluster will notice when its session expires.';
-  const facts = { code: 'stopped_late', exitCode: EXIT_CODES.failed, advice } as const;
-  return new CliError(facts, `Graceful shutdown timed out after ${ms / 1_000} s; exiting`);
+  return new CliError({ code: 'stopped_late', advice }, `Graceful shutdown timed out after ${ms / 1_000} s; exiting`);
 }

@@ -1,4 +1,6 @@
-import type { Context } from '@reeve/command/context';
+import type { Client } from '@reeve/client';
+import type { Context, SessionOptions } from '@reeve/command/context';
+import { withClient } from '@reeve/command/context';
 import { EXIT_CODES } from '@reeve/command/exit-codes';
 
 /**
@@ -14,5 +16,20 @@ export function untilStopped<T>(
     if (stop.aborted) return leave();
     stop.addEventListener('abort', leave, { once: true });
     work(() => stop.removeEventListener('abort', leave)).then(resolve, reject);
+  });
+}
+
+/** Like `withClient`, but a stop request ends the wait for the session. */
+export function withClientUntilStopped<T>(
+  context: Context,
+  work: (client: Client) => Promise<T>,
+  options?: SessionOptions,
+): Promise<T | typeof EXIT_CODES.interrupted> {
+  return untilStopped(context, (started) => {
+    const run = (client: Client) => {
+      started();
+      return work(client);
+    };
+    return withClient(context, run, options);
   });
 }

@@ -1,6 +1,5 @@
 import type { Acl } from '@reeve/client';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import * as z from 'zod';
 import { parseAcl } from '../input/access-list.ts';
 import { permsText } from '../output/znode.ts';
@@ -112,5 +111,5 @@ function validate<T>(schema: z.ZodType<T>, value: unknown, at: string): T {
 
 function invalid(message: string): CliError {
   const advice = 'Use a complete file written by "reeve znode export".';
-  return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, message);
+  return new CliError({ code: 'input_invalid', advice }, message);
 }

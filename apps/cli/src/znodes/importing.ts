@@ -6,6 +6,7 @@ import type { ConflictChoice } from './conflict-choice.ts';
 import type { ExportedZnode } from './export-format.ts';
 import { inOrder } from './in-order.ts';
 import { readDataLength } from './walk.ts';
+import { groupByDepth } from './znode-path.ts';
 
 /** The planned action for one znode. `conflict` means that it exists, differs, and is left unchanged. */
 export type ImportAction = 'create' | 'overwrite' | 'unchanged' | 'conflict';
@@ -63,7 +64,7 @@ export async function executeImport(options: ImportOptions, plan: readonly Plann
   const counts = { create: 0, overwrite: 0, unchanged: 0, conflict: 0 };
   const failed = new Map<string, string>();
   const parents = new Set<string>();
-  for (const level of groupByDepth(plan)) {
+  for (const level of groupByDepth(plan, ({ path }) => path)) {
     const outcomes = inOrder(level, async (planned) => {
       if (options.signal.aborted) return 'aborted';
       const parent = planned.path.slice(0, planned.path.lastIndexOf('/'));
@@ -154,15 +155,4 @@ function destinationPath(root: string, path: string): string {
 
 function withRetry<T>({ client, signal }: ImportOptions, path: string, work: () => Promise<T>): Promise<T> {
   return retrying({ client, path, stopped: signal }, work);
-}
-
-function groupByDepth(plan: readonly Planned[]): readonly (readonly Planned[])[] {
-  const levels = new Map<number, Planned[]>();
-  for (const planned of plan) {
-    const depth = planned.path === '/' ? 0 : planned.path.split('/').length;
-    const level = levels.get(depth);
-    if (level === undefined) levels.set(depth, [planned]);
-    else level.push(planned);
-  }
-  return [...levels].toSorted(([a], [b]) => a - b).map(([, level]) => level);
 }

@@ -10,3 +10,9 @@ export function znodePath(text: string, naming: Naming = 'whole'): string {
   if (fault === undefined) return text;
   throw usageError(`Invalid znode path ${quote(text)}: it ${fault}`, 'Example: /shop/tills/4.');
 }
+
+/** Groups items by the depth of their paths, parents first. */
+export function groupByDepth<T>(items: readonly T[], pathOf: (item: T) => string): readonly (readonly T[])[] {
+  const levels = Map.groupBy(items, (item) => (pathOf(item) === '/' ? 0 : pathOf(item).split('/').length));
+  return [...levels].toSorted(([a], [b]) => a - b).map(([, level]) => level);
+}

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
-import { Command } from 'commander';
+import { CliCommand } from '../../src/commands/action.ts';
 import { addSubmit, buildRequest, requireFileOnly, type SubmitLine } from '../../src/commands/submit/submit-command.ts';
 
 const line = (parts: Partial<SubmitLine>): SubmitLine => ({ raw: {}, words: [], command: undefined, ...parts });
@@ -97,8 +97,8 @@ describe('submit', () => {
 });
 
 test('--from rejects every flag that it would otherwise ignore', () => {
-  const program = new Command();
-  addSubmit(program, async () => {}, undefined);
+  const program = new CliCommand(async () => {});
+  addSubmit(program);
   const applies = /^--(from|wait|wait-timeout|connect|root|namespace|json|log-level|auth|tls.*)$/;
   const perTask = program.commands[0]?.options.filter(({ long = '' }) => !applies.test(long)) ?? [];
   expect(perTask.map(({ long }) => long)).toContain('--tag');

@@ -5,7 +5,6 @@ import type { Client } from '@reeve/client';
 import { listOtherRoots } from '@reeve/operations/namespaces/namespace-roots';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
 import { count } from '../output/format.ts';
 
 /** The roles of one namespace. */
@@ -48,7 +47,7 @@ export function requireNoneSkipped(visits: readonly Visit<object>[]): void {
   if (skipped.length === 0) return;
   const advice = `Ask an operator there to run this command with -n ${skipped[0]}. To change only one namespace, name it with -n.`;
   throw new CliError(
-    { code: 'no_auth', exitCode: EXIT_CODES.refused, advice },
+    { code: 'no_auth', advice },
     `Skipped ${count(skipped.length, 'namespace')} without the operator role: ${skipped.join(', ')}. The others were changed.`,
   );
 }

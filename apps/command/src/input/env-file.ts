@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
+import { repeatable } from './option-value.ts';
 import { readText } from './text-input.ts';
 
 /** Matches a blank line, a comment, or an assignment. Only a quoted value can span lines. */
@@ -15,7 +16,7 @@ export function withEnvFile(command: Command): Command {
     .option(
       '--env-file <file>',
       'Load environment variables from this file; variables that are already set win (can be repeated)',
-      (file: string, before: readonly string[] = []) => [...before, file],
+      repeatable(String),
     )
     .hook('preAction', (self) => loadEnvFiles(self.opts<{ envFile?: readonly string[] }>().envFile ?? [], process.env));
 }

@@ -13,3 +13,8 @@ export function optionValue<T>(parse: (text: string) => T): (text: string) => T 
     }
   };
 }
+
+/** Returns the parser of an option that can be repeated. */
+export function repeatable<T>(parse: (text: string) => T): (text: string, before?: readonly T[]) => readonly T[] {
+  return (text, before = []) => [...before, parse(text)];
+}

@@ -124,3 +124,8 @@ export function formatBytes(bytes: number): string {
   if (bytes < 1024) return count(bytes, 'byte');
   return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} KiB` : `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }
+
+/** Formats the local time of day: `14:05:09`. */
+export function formatClock(at: number): string {
+  return new Date(at).toTimeString().slice(0, 8);
+}

@@ -1,5 +1,6 @@
 import stringWidth from 'string-width';
 import type { Colors } from './colors.ts';
+import type { Output } from './output.ts';
 import { plainText } from './terminal-text.ts';
 
 /** A table column: its heading and how to render a cell. */
@@ -9,6 +10,8 @@ export interface Column<Row> {
   /** On a terminal, longer cells are truncated to this width. */
   readonly widthMax?: number;
   readonly align?: 'left' | 'right';
+  /** The column is left out if all its cells are empty. */
+  readonly isOptional?: true;
   /** Returns the color of a row's cell. */
   readonly paint?: (row: Row) => (text: string) => string;
 }
@@ -24,8 +27,19 @@ const LAST_COLUMN_MIN = 12;
 /** A longer cell shifts only the rest of its own row, instead of widening the column. */
 const ALIGNED_MAX = 60;
 
+/** Prints one JSON value per row, or a table unless there are no rows. */
+export async function showTable<Row>(
+  output: Output,
+  columns: readonly Column<Row>[],
+  rows: readonly Row[],
+): Promise<void> {
+  if (output.format === 'json') for (const row of rows) await output.json(row);
+  else if (rows.length > 0) await output.line(renderTable(columns, rows, output));
+}
+
 /** Renders a borderless table with a header row. */
-export function renderTable<Row>(columns: readonly Column<Row>[], rows: readonly Row[], style: TableStyle): string {
+export function renderTable<Row>(all: readonly Column<Row>[], rows: readonly Row[], style: TableStyle): string {
+  const columns = all.filter(({ isOptional, text }) => !isOptional || rows.some((row) => text(row) !== ''));
   const texts = rows.map((row) => columns.map((column) => cellText(column, row, style)));
   truncateLastColumn(columns, texts, style.width);
   const widths = columns.map((column, at) => columnWidth(column, texts, at));

@@ -7,7 +7,6 @@ import { signalGroup } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import type { RunnerUser } from '@reeve/worker';
 import { CliError } from '../cli-error.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
 import { type FromParent, type Probe, parentEnvironment, type ToParent } from './parent.ts';
 import { ONE_SIGNAL_MS_MAX } from './stop-signal.ts';
 
@@ -35,11 +34,6 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
-interface PendingProbe {
-  readonly answer: Promise<unknown>;
-  resolve(answer: unknown): void;
-}
-
 /**
  * A `reeve` child process. It has its own process group, so Ctrl-C reaches only the parent, which stops its children in
  * order. The child exits by itself if the parent dies.
@@ -51,7 +45,7 @@ export class Child {
   readonly exited: Promise<Exit>;
   readonly #process: ChildProcess;
   readonly #stop: AbortSignal;
-  readonly #probes = new Map<keyof Probe, PendingProbe>();
+  readonly #probes = new Map<keyof Probe, PromiseWithResolvers<unknown>>();
   #failure: CliError | undefined;
   #isReady = false;
   #hasExited = false;
@@ -116,14 +110,10 @@ export class Child {
   probe<Topic extends keyof Probe>(topic: Topic): Promise<Awaited<ReturnType<Probe[Topic]>> | undefined> {
     if (!this.isReady) return Promise.resolve(undefined);
     if (!this.#probes.has(topic)) {
-      let resolve: PendingProbe['resolve'] = () => {};
-      const answer = new Promise((settle) => {
-        resolve = settle;
-      });
-      this.#probes.set(topic, { answer, resolve });
+      this.#probes.set(topic, Promise.withResolvers());
       this.#send({ kind: 'probe', topic });
     }
-    return this.#probes.get(topic)?.answer as Promise<Awaited<ReturnType<Probe[Topic]>> | undefined>;
+    return this.#probes.get(topic)?.promise as Promise<Awaited<ReturnType<Probe[Topic]>> | undefined>;
   }
 
   /** Kills the child and its process group. */
@@ -182,5 +172,5 @@ export class Child {
 }
 
 function failure(message: string): CliError {
-  return new CliError({ code: 'child_failed', exitCode: EXIT_CODES.failed }, message);
+  return new CliError({ code: 'child_failed' }, message);
 }

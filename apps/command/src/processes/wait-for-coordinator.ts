@@ -1,7 +1,6 @@
 import { CodedError, codeOf } from '@reeve/base';
 import { CliError } from '../cli-error.ts';
-import { type Diagnosis, diagnoseConnection } from '../connection-diagnosis.ts';
-import { EXIT_CODES } from '../exit-codes.ts';
+import type { Diagnosis } from '../connection-diagnosis.ts';
 import type { Settings } from '../settings.ts';
 
 /** The coordinator address and how long to wait for it. */
@@ -24,6 +23,7 @@ export async function withConnectionDiagnosis<T>(target: ConnectTarget, start: (
       const reason = findConnectionError(error);
       if (reason === undefined) throw error;
       if (reason.code === 'auth_failed') throw refused(target.connect, reason.text, error);
+      const { diagnoseConnection } = await import('../connection-diagnosis.ts');
       const why = await diagnoseConnection(target, reason.text);
       const isTransient = why.cause === 'no_quorum' || why.cause === 'too_busy';
       if (!isTransient || performance.now() > giveUpAt) throw unreachable(why, error);
@@ -44,12 +44,12 @@ function findConnectionError(error: unknown): { readonly code: string; readonly 
 }
 
 function unreachable({ message, advice }: Diagnosis, cause: unknown): CliError {
-  return new CliError({ code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice }, message, { cause });
+  return new CliError({ code: 'unreachable', advice }, message, { cause });
 }
 
 function refused(connect: string, reason: string, cause: unknown): CliError {
   const advice = 'Credentials come from --auth or REEVE_AUTH, such as sasl:user:password.';
   const code = codeOf(cause) === 'refused' ? 'refused' : 'auth_failed';
-  const facts = { code, exitCode: EXIT_CODES.refused, advice } as const;
+  const facts = { code, advice } as const;
   return new CliError(facts, `Authentication with the coordinator at ${connect} failed: ${reason}`, { cause });
 }

@@ -4,7 +4,6 @@ import { text } from 'node:stream/consumers';
 import { formatDuration, messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { z } from 'zod';
 import type { Deployment } from './deployment.ts';
@@ -81,7 +80,7 @@ export async function awaitHealth(
 async function unhealthy(deployment: Deployment, host: WantedHost, problem: string): Promise<CliError> {
   const log = await deployment.run(host, READ_LOG).catch(messageOf);
   const advice = 'No further host was restarted. Fix the cause, and run the command again.';
-  const facts = { code: 'command_failed', exitCode: EXIT_CODES.failed, advice } as const;
+  const facts = { code: 'command_failed', advice } as const;
   return new CliError(facts, `${host.address} ${problem}\n${log.trimEnd().replaceAll(/^/gm, '  ')}`);
 }
 

@@ -1,8 +1,7 @@
 import { type ListedBackup, listManifests, sortBackups } from '@reeve/backup/repository/manifest';
 import { selectBackup } from '@reeve/backup/repository/verify';
 import { type Candidate, requireComplete } from '@reeve/backup/restore/choose-backup';
-import { CliError, quote } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
+import { type CliError, notFound, quote } from '@reeve/command/cli-error';
 import { shellQuote } from '@reeve/command/output/format';
 import { z } from 'zod';
 import { SERVE_CONFIG } from '../serve-files.ts';
@@ -73,8 +72,7 @@ export function toMissingBackup({ options }: Deployment, hosts: readonly WantedH
   const what = options.backup === undefined ? 'backup' : `backup ${quote(options.backup)}`;
   const advice =
     'Mount or copy the backups to one of the hosts. "reeve cluster restore" takes another place with --from.';
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice } as const;
-  return new CliError(facts, `The hosts find no ${what} in ${options.from ?? hosts[0]?.backups ?? 'any destination'}`);
+  return notFound(`The hosts find no ${what} in ${options.from ?? hosts[0]?.backups ?? 'any destination'}`, advice);
 }
 
 /** Runs `reeve restore` on a stopped host. A host that cannot read the backup first gets a copy. @throws CliError */

@@ -2,7 +2,6 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { codeOf, formatDuration } from '@reeve/base';
 import { CliError, interrupted, usageError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { shellQuote } from '@reeve/command/output/format';
 
 /** The exit code with which ssh reports its own failures. */
@@ -83,11 +82,9 @@ export class Ssh {
     const { purpose, timeoutMs = SHORT_MS_MAX } = script;
     const reason = child.killed ? `no result after ${formatDuration(timeoutMs)}` : errors.trim() || `exit code ${code}`;
     if (code !== SSH_FAILED || child.killed) {
-      const facts = { code: 'command_failed', exitCode: EXIT_CODES.failed } as const;
-      throw new CliError(facts, `Cannot ${purpose} on ${host}: ${reason}`);
+      throw new CliError({ code: 'command_failed' }, `Cannot ${purpose} on ${host}: ${reason}`);
     }
     const advice = `Check that "ssh ${this.#user}@${host}" works. To leave a host out, name the others.`;
-    const facts = { code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice } as const;
-    throw new CliError(facts, `Cannot reach ${host}: ${reason}`);
+    throw new CliError({ code: 'unreachable', advice }, `Cannot reach ${host}: ${reason}`);
   }
 }

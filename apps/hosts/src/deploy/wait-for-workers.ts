@@ -2,7 +2,6 @@ import { formatDuration } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { CliError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { withFleets } from '@reeve/command/fleet-access';
 import { interruptible } from '@reeve/command/processes/interruptible';
 
@@ -23,7 +22,7 @@ export function waitForFleetWorkers(context: Context, names: readonly string[], 
           busy.agent === undefined
             ? 'The host stays drained. Its agent is offline, so start the agent or stop the workers yourself.'
             : 'The host stays drained. Check its workers with "reeve workers".';
-        const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice } as const;
+        const facts = { code: 'deadline_exceeded', advice } as const;
         throw new CliError(facts, `Fleet workers are still running on ${busy.host} after ${formatDuration(waitMs)}`);
       }
       await interruptible(sleep(POLL_MS), context.stop);

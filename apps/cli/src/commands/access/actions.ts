@@ -9,7 +9,8 @@ import { readPayload } from '@reeve/command/input/json-input';
 import { parseRoleHolder } from '@reeve/command/input/role-holder';
 import { count } from '@reeve/command/output/format';
 import { barStream, showProgress } from '@reeve/command/output/progress';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 
 /** Maximum number of znodes that `access check` inspects. */
 export const INSPECTED_ZNODES_MAX = 20_000;
@@ -65,8 +66,7 @@ export async function listAccess(context: Context): Promise<ExitCode> {
     const holders = records.flatMap(({ namespace, roles }) =>
       ROLES.flatMap((role) => (roles[role] ?? []).map((identity) => ({ namespace, role, identity }))),
     );
-    if (output.format === 'json') for (const holder of holders) await output.json(holder);
-    else if (holders.length > 0) await output.line(renderTable(COLUMNS, holders, output));
+    await showTable(output, COLUMNS, holders);
     warnIfNotEnforced(context, records);
     noteUnreadable(context, listSkipped(others));
     return EXIT_CODES.ok;
@@ -211,11 +211,11 @@ async function readRolesFile(file: string): Promise<RoleHolders> {
   return Object.fromEntries(roles);
 }
 
-const COLUMNS = [
-  { head: 'NAMESPACE', text: ({ namespace }: Holder) => namespace },
-  { head: 'ROLE', text: ({ role }: Holder) => role },
-  { head: 'IDENTITY', text: ({ identity }: Holder) => identity },
-  { head: 'PERMISSIONS', text: ({ role }: Holder) => ROLE_MEANINGS[role] },
+const COLUMNS: readonly Column<Holder>[] = [
+  { head: 'NAMESPACE', text: ({ namespace }) => namespace },
+  { head: 'ROLE', text: ({ role }) => role },
+  { head: 'IDENTITY', text: ({ identity }) => identity },
+  { head: 'PERMISSIONS', text: ({ role }) => ROLE_MEANINGS[role] },
 ];
 
 /** The creator of a znode can stop operators from changing its ACL, but not from deleting it. */

@@ -1,6 +1,5 @@
 import { quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withoutNamespace, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { prompt } from '../../input/prompt.ts';
 import { formatLimits } from './show-namespaces.ts';
 
@@ -14,14 +13,13 @@ export interface RawLimitNamespace {
   readonly workers?: number | 'none';
 }
 
-export async function createNamespace(context: Context, name: string): Promise<ExitCode> {
+export async function createNamespace(context: Context, name: string): Promise<void> {
   const { output, signal } = context;
   const created = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.create(name, { signal }));
   await output.show(created, () => `${name}  ${created.result === 'created' ? 'created' : 'already exists'}`);
-  return EXIT_CODES.ok;
 }
 
-export async function limitNamespace(context: Context, name: string, raw: RawLimitNamespace): Promise<ExitCode> {
+export async function limitNamespace(context: Context, name: string, raw: RawLimitNamespace): Promise<void> {
   const { output, signal } = context;
   const [tasks, bytes, workers] = [raw.tasks, raw.bytes, raw.workers].map((limit) => (limit === 'none' ? null : limit));
   if (tasks === undefined && bytes === undefined && workers === undefined) {
@@ -32,10 +30,9 @@ export async function limitNamespace(context: Context, name: string, raw: RawLim
     namespaces.limit(name, change, { signal }),
   );
   await output.show(report, () => `${name}  ${formatLimits(report)}`);
-  return EXIT_CODES.ok;
 }
 
-export async function deleteNamespace(context: Context, name: string, raw: RawDeleteNamespace): Promise<ExitCode> {
+export async function deleteNamespace(context: Context, name: string, raw: RawDeleteNamespace): Promise<void> {
   const { output, signal } = context;
   return withReeve(withoutNamespace(context), async ({ namespaces }) => {
     // Fail before prompting if the namespace does not exist.
@@ -49,7 +46,6 @@ export async function deleteNamespace(context: Context, name: string, raw: RawDe
     }
     await namespaces.delete(name, { confirm, signal });
     await output.show({ name, result: 'deleted' }, () => `${name}  deleted`);
-    return EXIT_CODES.ok;
   });
 }
 

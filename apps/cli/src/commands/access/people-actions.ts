@@ -4,7 +4,7 @@ import { messageOf, nearest } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
 import { dropRemoved } from '@reeve/command/access/removed-people';
-import { CliError, quote, usageError } from '@reeve/command/cli-error';
+import { type CliError, notFound, quote, refusal, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { hasName, isAccessShared, People, type PersonReport, SIGN_OUT_MS } from '@reeve/console/people';
@@ -80,7 +80,7 @@ export async function endAccess(context: Context, names: readonly string[], endi
 }
 
 /** `reeve access readmit`. */
-export async function readmit(context: Context, name: string, scope: Scope): Promise<ExitCode> {
+export async function readmit(context: Context, name: string, scope: Scope): Promise<void> {
   const { results, failure } = await visitNamespaces(context, scope, async ({ client, root, namespace }) => {
     if (!(await new People(client, root).readmit(name))) return [];
     context.onChange?.({ root });
@@ -88,16 +88,11 @@ export async function readmit(context: Context, name: string, scope: Scope): Pro
   });
   if (failure !== undefined) throw failure;
   const namespaces = results.flat();
-  if (namespaces.length === 0)
-    throw new CliError(
-      { code: 'not_found', exitCode: EXIT_CODES.notFound },
-      `No removed person is named ${quote(name)}`,
-    );
+  if (namespaces.length === 0) throw notFound(`No removed person is named ${quote(name)}`);
   await context.output.show(
     { name, done: 'readmitted', namespaces },
     () => `${name}  readmitted in: ${namespaces.join(', ')}`,
   );
-  return EXIT_CODES.ok;
 }
 
 /**
@@ -116,10 +111,7 @@ export async function requireNoneRemoved(
   const [name] = (await Promise.all(checks)).flatMap(({ removed }) => removed);
   if (name === undefined) return;
   const advice = `Leave that identity out, or first run: reeve access readmit ${quote(name)}`;
-  throw new CliError(
-    { code: 'refused', exitCode: EXIT_CODES.refused, advice },
-    `Cannot grant a role to ${quote(name)}: that person was removed. Nothing was changed.`,
-  );
+  throw refusal(`Cannot grant a role to ${quote(name)}: that person was removed. Nothing was changed.`, advice);
 }
 
 /** Only an operator can create links and API keys, so they end with that role. A changed password ends nothing. */
@@ -190,8 +182,7 @@ async function visitNamespaces<T>(context: Context, { scope }: Scope, work: (pla
   if (results.length === 0) throw [...failures.values()][0];
   const reasons = [...failures].map(([namespace, error]) => `${namespace} (${messageOf(error)})`);
   const advice = 'Repeat the command with --namespace and the credentials of an operator of that namespace.';
-  const facts = { code: 'refused', exitCode: EXIT_CODES.refused, advice } as const;
-  return { results, failure: failures.size > 0 ? new CliError(facts, `Failed in ${reasons.join(', ')}`) : undefined };
+  return { results, failure: failures.size > 0 ? refusal(`Failed in ${reasons.join(', ')}`, advice) : undefined };
 }
 
 function formatEnding({ how, isPartial }: Ending): string {
@@ -225,6 +216,8 @@ function toUnknownError(name: string, everybody: readonly string[], { how, dryRu
     how === 'remove'
       ? ' Exactly this name is refused anyway.'
       : ' Any session with exactly this name has ended anyway.';
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice: `${hint}${dryRun ? '' : effect}` } as const;
-  return new CliError(facts, `Nothing belongs to ${quote(name)}, and no console has recently seen that user`);
+  return notFound(
+    `Nothing belongs to ${quote(name)}, and no console has recently seen that user`,
+    `${hint}${dryRun ? '' : effect}`,
+  );
 }

@@ -1,24 +1,21 @@
 import { type Context, withoutNamespace, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderDetails } from '@reeve/command/output/details';
 import { ago, count, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
 import type { NamespaceReport } from '@reeve/sdk';
 
-export async function listNamespaces(context: Context): Promise<ExitCode> {
+export async function listNamespaces(context: Context): Promise<void> {
   const { output, signal } = context;
   const found = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.list({ signal }));
   if (output.format === 'json') for (const report of found) await output.json(report);
   else await output.line(renderTable(buildColumns(output), found, output));
-  return EXIT_CODES.ok;
 }
 
-export async function showNamespace(context: Context, name: string): Promise<ExitCode> {
+export async function showNamespace(context: Context, name: string): Promise<void> {
   const { output, signal } = context;
   const report = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.get(name, { signal }));
   await output.show(report, () => formatDetails(report, output));
-  return EXIT_CODES.ok;
 }
 
 function formatDetails(report: NamespaceReport, output: Output): string {

@@ -1,10 +1,10 @@
 import { formatDuration } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { renderTable, showTable } from '@reeve/command/output/table';
 import type { Right, Token, TokenStore } from '@reeve/console/tokens';
 import type { AuditEntry } from '@reeve/tasks/audit';
 import { readPerson } from '../../input/read-person.ts';
@@ -16,7 +16,7 @@ export interface RawToken {
   readonly expires?: number;
 }
 
-export async function createToken(context: Context, name: string, raw: RawToken): Promise<ExitCode> {
+export async function createToken(context: Context, name: string, raw: RawToken): Promise<void> {
   const { findKeyFault, newKey, TokenStore, toSummary } = await import('@reeve/console/tokens');
   const { may, queue: queues, expires } = raw;
   const fault = findKeyFault({ name, may, queues });
@@ -29,32 +29,28 @@ export async function createToken(context: Context, name: string, raw: RawToken)
   );
   await context.output.show({ ...toSummary(token), key }, () => key);
   context.output.note('Store this API key now. It cannot be shown again.');
-  return EXIT_CODES.ok;
 }
 
-export async function listTokens(context: Context): Promise<ExitCode> {
+export async function listTokens(context: Context): Promise<void> {
   const { output } = context;
   const { toSummary } = await import('@reeve/console/tokens');
   const tokens = await withTokens(context, (store) => store.list());
   if (output.format === 'json') for (const token of tokens) await output.json(toSummary(token));
   else if (tokens.length > 0) await output.line(renderTable(COLUMNS, tokens, output));
   else output.note('No API keys. Links from "reeve up" and "reeve console" use their own keys, which are not listed.');
-  return EXIT_CODES.ok;
 }
 
-export async function revokeToken(context: Context, name: string): Promise<ExitCode> {
+export async function revokeToken(context: Context, name: string): Promise<void> {
   await withTokens(context, (store) => store.revoke(name));
   await context.output.show({ name, done: 'revoked' }, () => `${name}  revoked`);
-  return EXIT_CODES.ok;
 }
 
-export async function handOverToken(context: Context, name: string, owner: string): Promise<ExitCode> {
+export async function handOverToken(context: Context, name: string, owner: string): Promise<void> {
   await withTokens(context, (store) => store.handOver(name, [owner]));
   await context.output.show({ name, owner }, () => `${name}  handed over to ${owner}`);
-  return EXIT_CODES.ok;
 }
 
-export async function showAudit(context: Context): Promise<ExitCode> {
+export async function showAudit(context: Context): Promise<void> {
   const { output, signal } = context;
   const [{ LATEST_CHANGES, readAudit }, { getSession }] = await Promise.all([
     import('@reeve/operations/audit'),
@@ -64,31 +60,29 @@ export async function showAudit(context: Context): Promise<ExitCode> {
     readAudit(getSession(reeve), LATEST_CHANGES, { signal }),
   );
   if (incomplete !== undefined) output.note(`Warning: ${incomplete.message}`);
-  if (output.format === 'json') for (const entry of entries) await output.json(entry);
-  else if (entries.length > 0) await output.line(renderTable(AUDIT_COLUMNS, entries, output));
-  else output.note('The audit log is empty.');
-  return EXIT_CODES.ok;
+  await showTable(output, AUDIT_COLUMNS, entries);
+  if (entries.length === 0) output.note('The audit log is empty.');
 }
 
-const AUDIT_COLUMNS = [
-  { head: 'WHEN', text: ({ lastAt }: AuditEntry) => `${ago(lastAt, Date.now())} ago` },
-  { head: 'BY', text: ({ by, unverified }: AuditEntry) => (unverified ? `${by} (unverified)` : by) },
-  { head: 'CALL', text: ({ call, times }: AuditEntry) => (times === 1 ? call : `${call} (${times} times)`) },
-  { head: 'DETAILS', text: ({ about }: AuditEntry) => JSON.stringify(about) },
-  { head: 'OBJECT', text: ({ object = '' }: AuditEntry) => object },
+const AUDIT_COLUMNS: readonly Column<AuditEntry>[] = [
+  { head: 'WHEN', text: ({ lastAt }) => `${ago(lastAt, Date.now())} ago` },
+  { head: 'BY', text: ({ by, unverified }) => (unverified ? `${by} (unverified)` : by) },
+  { head: 'CALL', text: ({ call, times }) => (times === 1 ? call : `${call} (${times} times)`) },
+  { head: 'DETAILS', text: ({ about }) => JSON.stringify(about) },
+  { head: 'OBJECT', text: ({ object = '' }) => object },
 ];
 
-const COLUMNS = [
-  { head: 'NAME', text: ({ name }: Token) => name },
-  { head: 'PERMISSIONS', text: ({ may }: Token) => may.join(', ') },
-  { head: 'QUEUES', text: ({ queues }: Token) => queues?.join(', ') ?? 'all' },
+const COLUMNS: readonly Column<Token>[] = [
+  { head: 'NAME', text: ({ name }) => name },
+  { head: 'PERMISSIONS', text: ({ may }) => may.join(', ') },
+  { head: 'QUEUES', text: ({ queues }) => queues?.join(', ') ?? 'all' },
   { head: 'EXPIRES', text: expiryText },
   {
     head: 'LAST USED',
-    text: ({ usedAt }: Token) => (usedAt === undefined ? 'never' : `${ago(usedAt, Date.now())} ago`),
+    text: ({ usedAt }) => (usedAt === undefined ? 'never' : `${ago(usedAt, Date.now())} ago`),
   },
-  { head: 'OWNER', text: ({ owner }: Token) => owner?.[0] ?? '' },
-  { head: 'CREATED BY', text: ({ createdBy = '' }: Token) => createdBy },
+  { head: 'OWNER', text: ({ owner }) => owner?.[0] ?? '' },
+  { head: 'CREATED BY', text: ({ createdBy = '' }) => createdBy },
 ];
 
 function expiryText({ expiresAt }: Token): string {

@@ -1,12 +1,9 @@
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
-import type { RawAudit } from './show-audit.ts';
+import type { CliCommand } from '../action.ts';
 
 /** `reeve audit`: queries the audit log. */
-export function addAudit(program: Command, act: Act): void {
-  const command = program
+export function addAudit(program: CliCommand): void {
+  program
     .command('audit')
     .summary('Query the audit log')
     .description(
@@ -22,20 +19,14 @@ export function addAudit(program: Command, act: Act): void {
     .option('--category <categories>', 'Only these categories, such as access, changes or sessions', addWords)
     .option('--limit <number>', 'Maximum number of entries (default: 100)', wholeNumber({ min: 1, max: 1_000_000 }))
     .option('--all', 'Show every matching entry')
-    .option('--before <position>', 'Continue a listing at the position that it printed');
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve audit',
-        'reeve audit --action key --since 90d',
-        'reeve audit --by ada@example.com --outcome refused',
-        'reeve audit --since 2026-01-01 --until 2026-02-01 --all --json',
-      ),
+    .option('--before <position>', 'Continue a listing at the position that it printed')
+    .examples(
+      'reeve audit',
+      'reeve audit --action key --since 90d',
+      'reeve audit --by ada@example.com --outcome refused',
+      'reeve audit --since 2026-01-01 --until 2026-02-01 --all --json',
     )
-    .action((raw: RawAudit, self: Command) =>
-      act(self, async (context) => (await import('./show-audit.ts')).showAudit(context, raw)),
-    );
+    .load(async () => (await import('./show-audit.ts')).showAudit);
 }
 
 function addWords(text: string, before: readonly string[] = []): readonly string[] {

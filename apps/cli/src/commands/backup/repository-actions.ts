@@ -9,6 +9,7 @@ import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { ago, count } from '@reeve/command/output/format';
 import { barStream } from '@reeve/command/output/progress';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
 import { describeBackup } from '../coordinator/backup-command.ts';
 import { describeContent, describePrune, summarize } from './describe-backup.ts';
@@ -23,23 +24,22 @@ export function isBackupFile({ from, backup }: RawRepository): boolean {
 }
 
 /** `reeve backup list`. */
-export async function listBackups({ output }: Context, { from }: RawRepository): Promise<ExitCode> {
+export async function listBackups({ output }: Context, { from }: RawRepository): Promise<void> {
   const repository = openRepository(from, '--from');
   const backups = await repository.listBackups();
   if (backups.length === 0) output.note(`${repository.name} has no backups`);
   else if (output.format === 'text') await output.line(renderTable(COLUMNS, backups, output));
   else
     for (const backup of backups) await output.json(backup.state === 'damaged' ? backup : summarize(backup.manifest));
-  return EXIT_CODES.ok;
 }
 
-const COLUMNS = [
-  { head: 'BACKUP', text: ({ id }: ListedBackup) => id },
-  { head: 'AGE', text: (backup: ListedBackup) => ('manifest' in backup ? ago(backup.manifest.at, Date.now()) : '') },
-  { head: 'STATE', text: ({ state }: ListedBackup) => state },
+const COLUMNS: readonly Column<ListedBackup>[] = [
+  { head: 'BACKUP', text: ({ id }) => id },
+  { head: 'AGE', text: (backup) => ('manifest' in backup ? ago(backup.manifest.at, Date.now()) : '') },
+  { head: 'STATE', text: ({ state }) => state },
   {
     head: 'CONTENT',
-    text: (backup: ListedBackup) =>
+    text: (backup) =>
       'manifest' in backup
         ? (backup.manifest.problems[0] ?? describeContent(summarize(backup.manifest)))
         : backup.reason,
@@ -71,7 +71,7 @@ export async function verify({ output, signal }: Context, raw: RawRepository): P
 }
 
 /** `reeve backup prune`. */
-export async function prune({ output, signal }: Context, { from, keep }: RawRepository): Promise<ExitCode> {
+export async function prune({ output, signal }: Context, { from, keep }: RawRepository): Promise<void> {
   if (keep === undefined) throw usageError('--keep is required', 'Example: --keep 48.');
   const repository = openRepository(from, '--from');
   // Fail if the directory has no backups: a mistyped one must not get a lock file, or lose files that look like
@@ -79,5 +79,4 @@ export async function prune({ output, signal }: Context, { from, keep }: RawRepo
   if ((await repository.listBackups()).length === 0) await findBackup(repository, undefined);
   const result = await pruneBackups(repository, { keep, signal });
   await output.show(result, () => describePrune(result));
-  return EXIT_CODES.ok;
 }

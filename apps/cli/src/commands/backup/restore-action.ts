@@ -9,7 +9,6 @@ import { type HostTarget, type RestoredHost, restoreFile, restoreHost } from '@r
 import { StageProgress } from '@reeve/backup/stage-progress';
 import { refusal, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { runnerUser } from '@reeve/command/input/user';
 import { renderDetails } from '@reeve/command/output/details';
 import { count } from '@reeve/command/output/format';
@@ -22,7 +21,7 @@ import { isBackupFile } from './repository-actions.ts';
 import { findPlaces, type RestorePlaces } from './restore-places.ts';
 
 /** `reeve restore`. */
-export async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
+export async function restore(context: Context, raw: RawRestore): Promise<void> {
   const { output, signal } = context;
   const places = await findPlaces(raw);
   const { releases: directory, namespace = NAMESPACE_DEFAULT } = places;
@@ -68,14 +67,13 @@ export async function restore(context: Context, raw: RawRestore): Promise<ExitCo
     if (skipped.length > 0 && raw.only === undefined)
       output.note(`Not restored here: ${skipped.join(', ')}. Restore backup ${id} on the servers that run them.`);
   }
-  if (places.coordinator === undefined) return EXIT_CODES.ok;
+  if (places.coordinator === undefined) return;
   const myid = join(places.coordinator.dataDirectory, 'myid');
   if (places.needsId === true && !existsSync(myid))
     output.note(`Write this member's id to ${myid} before you start it.`);
   output.note(
     'At-most-once tasks that may have run since the backup finish as lost; check them, then retry or delete them.',
   );
-  return EXIT_CODES.ok;
 }
 
 /** A directory does not show which namespace its agent serves, and a wrong guess would give it another team's code. */

@@ -1,13 +1,12 @@
-import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameOption } from '@reeve/command/name-kinds';
 import { withOutputOptions } from '@reeve/command/settings';
-import { type Command, Option } from 'commander';
-import { type Act, examples } from '../action.ts';
+import { Option } from 'commander';
+import type { CliCommand } from '../action.ts';
+import { withFenceAbove } from '../coordinator/data-dir-options.ts';
 import { type RawRestore, RESTORED_PARTS } from './options.ts';
 
 /** `reeve restore`. */
-export function addRestore(program: Command, act: Act): void {
-  const command = program
+export function addRestore(program: CliCommand): void {
+  program
     .command('restore')
     .summary('Restore a backup onto a stopped server')
     .description(
@@ -26,32 +25,17 @@ export function addRestore(program: Command, act: Act): void {
     .option('--database <url>', 'PostgreSQL URL of history, instead of SQLite (env: REEVE_HISTORY_DATABASE)')
     .option('--blobs <url>', 'Bucket in which history keeps large values (env: REEVE_HISTORY_BLOBS)')
     .option('--agent-dir <directory>', 'Data directory of an agent (default: agent in --data-dir)')
-    .addOption(
-      nameOption(
-        'namespace',
-        '-n, --namespace <name>',
-        'Namespace of that agent; it gets only the releases of this one',
-      ),
-    )
+    .nameOption('namespace', '-n, --namespace <name>', 'Namespace of that agent; it gets only the releases of this one')
     .addOption(new Option('--only <parts...>', 'Restore only these parts').choices(RESTORED_PARTS))
     .option('--force', 'Move existing data aside, instead of refusing')
     .option('--allow-incomplete', 'Restore a backup that lacks large values, releases or history')
-    .option(
-      '--fence-above <token>',
-      'Highest fencing token issued so far; only needed with a wrong clock, or soon after another restore',
-      wholeNumber({ min: 0, max: Number.MAX_SAFE_INTEGER }),
-    );
-  withOutputOptions(command)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve restore --from s3://bucket/reeve --config /etc/reeve/reeve.yaml',
-        'reeve restore --from /var/backups/reeve --data-dir ./reeve-data',
-      ),
+    .with(withFenceAbove)
+    .globals(withOutputOptions)
+    .examples(
+      'reeve restore --from s3://bucket/reeve --config /etc/reeve/reeve.yaml',
+      'reeve restore --from /var/backups/reeve --data-dir ./reeve-data',
     )
-    .action((_raw, self: Command) =>
-      act(self, async (context) =>
-        (await import('./restore-action.ts')).restore(context, self.optsWithGlobals<RawRestore>()),
-      ),
+    .run(async (context, _raw, self: CliCommand) =>
+      (await import('./restore-action.ts')).restore(context, self.optsWithGlobals<RawRestore>()),
     );
 }

@@ -84,11 +84,10 @@ async function runSchedule(
 }
 
 /** `reeve backup disable`. */
-export async function disable(context: Context): Promise<ExitCode> {
+export async function disable(context: Context): Promise<void> {
   await updateRecord(withoutNamespace(context), () => ({ schedule: undefined, failing: undefined }));
   await context.output.show(
     { scheduled: false },
     () => 'Scheduled backups are not expected until a schedule runs again',
   );
-  return EXIT_CODES.ok;
 }

@@ -8,11 +8,9 @@ import { addQueues } from '@reeve/command/input/names';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { nameOption } from '@reeve/command/name-kinds';
 import { barStream, type Progress, showProgress } from '@reeve/command/output/progress';
-import { withSettings } from '@reeve/command/settings';
 import type { ReleaseReport } from '@reeve/durable/release-check/release-report';
-import type { Command } from 'commander';
 import { formatReleaseReport } from '../../output/release-report.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawCheck {
   readonly queues?: readonly string[];
@@ -27,13 +25,8 @@ const EXIT_CODE_BY_OUTCOME: Readonly<Record<ReleaseReport['outcome'], ExitCode>>
   incomplete: EXIT_CODES.refused,
 };
 
-const EXAMPLES = examples(
-  'reeve check-release ./handlers.ts',
-  'reeve check-release dist/billing.js --queues billing --ignore legacy-export --json',
-);
-
-export function addCheckRelease(program: Command, act: Act): void {
-  const command = program
+export function addCheckRelease(program: CliCommand): void {
+  program
     .command('check-release')
     .summary('Replay unfinished durable tasks on new code')
     .description(
@@ -53,12 +46,13 @@ export function addCheckRelease(program: Command, act: Act): void {
       '--replay-timeout <duration>',
       'Time that a handler may take from one recorded call to the next (default: 10s)',
       duration,
-    );
-  withSettings(withEnvFile(command))
-    .addHelpText('after', EXAMPLES)
-    .action((files: readonly string[], raw: RawCheck, self: Command) =>
-      act(self, (context) => checkRelease(context, files, raw)),
-    );
+    )
+    .with(withEnvFile)
+    .examples(
+      'reeve check-release ./handlers.ts',
+      'reeve check-release dist/billing.js --queues billing --ignore legacy-export --json',
+    )
+    .run(checkRelease);
 }
 
 /** Parser for a repeatable, comma-separated list of handlers. */

@@ -13,15 +13,13 @@ import { ALLOW_ORIGIN, allowedOrigin, publicUrl } from '@reeve/command/input/ori
 import { clientTls, readPem } from '@reeve/command/input/tls-files';
 import { CONSOLE_PORT } from '@reeve/command/processes/console-port';
 import { instructions, toHealth } from '@reeve/command/processes/parent';
-import { withSettings } from '@reeve/command/settings';
 import type { ConsoleOptions, RunningConsole } from '@reeve/console';
-import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { type RawTaskLogs, serveTaskLogs, withTaskLogs } from '../../processes/task-logs.ts';
 import { addSignOut } from '../access/people-commands.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
 import { parseSignIn, type RawSignIn, withSignIn } from './console-sign-in.ts';
 
@@ -46,7 +44,7 @@ const STOP_MS_MAX = 13_000;
 const HEAP_GROWTH = '--heap-growing-percent=50';
 
 /** `reeve console`: the web console and the HTTP API. */
-export function addConsole(program: Command, act: Act): void {
+export function addConsole(program: CliCommand): void {
   const command = program
     .command('console')
     .summary('Run the web console and HTTP API')
@@ -67,12 +65,12 @@ export function addConsole(program: Command, act: Act): void {
     )
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
-    .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted');
-  withSettings(withTaskLogs(withStartTimeout(withSignIn(command))))
-    .addHelpText('after', examples('reeve console', 'reeve console --key-file /var/lib/reeve/console-key'))
-    .action((raw: RawConsole, self: Command) => act(self, (context) => serveConsole(context, raw)));
-  addConsoleLink(command, act);
-  addSignOut(command, act);
+    .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted')
+    .with(withSignIn, withStartTimeout, withTaskLogs)
+    .examples('reeve console', 'reeve console --key-file /var/lib/reeve/console-key')
+    .run(serveConsole);
+  addConsoleLink(command);
+  addSignOut(command);
 }
 
 async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {

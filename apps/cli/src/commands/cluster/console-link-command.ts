@@ -1,11 +1,8 @@
 import { hostname } from 'node:os';
-import { CliError, refusal } from '@reeve/command/cli-error';
+import { type CliError, notFound, refusal } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
 import { readPerson } from '../../input/read-person.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawLink {
   readonly view?: true;
@@ -13,18 +10,17 @@ interface RawLink {
 
 const LOOPBACK = /^https?:\/\/(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
 
-export function addConsoleLink(command: Command, act: Act): void {
-  const link = command
+export function addConsoleLink(command: CliCommand): void {
+  command
     .command('link')
     .summary('Print a sign-in link for a running console')
     .description('Print a single-use sign-in link for a running web console. The link expires after one day.')
-    .option('--view', 'Grant read-only access');
-  withSettings(link)
-    .addHelpText('after', examples('reeve console link', 'reeve console link --view'))
-    .action((raw: RawLink, self: Command) => act(self, (context) => printLink(context, raw)));
+    .option('--view', 'Grant read-only access')
+    .examples('reeve console link', 'reeve console link --view')
+    .run(printLink);
 }
 
-async function printLink(context: Context, { view }: RawLink): Promise<ExitCode> {
+async function printLink(context: Context, { view }: RawLink): Promise<void> {
   const { LINK_MS, LinkStore, linkTo, newLinkKey } = await import('@reeve/console/links');
   const key = newLinkKey(view === true ? 'read' : 'operate');
   const now = Date.now();
@@ -46,7 +42,6 @@ async function printLink(context: Context, { view }: RawLink): Promise<ExitCode>
   await context.output.show({ console: link, host: place.host, expiresAt: now + LINK_MS }, () => link);
   if (!isReachable(place))
     context.output.note(`This link only works on ${place.host}: the console listens on a loopback address.`);
-  return EXIT_CODES.ok;
 }
 
 /** Whether a browser on this machine is likely to reach the console. */
@@ -57,6 +52,5 @@ function isReachable({ url, host }: { readonly url: string; readonly host: strin
 function noConsole({ settings: { connect, place } }: Context): CliError {
   const namespaceSuffix = place.namespace === 'default' ? '' : ` for namespace ${place.namespace}`;
   const advice = 'Start one with "reeve console", which also prints a link, or with "reeve serve".';
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice } as const;
-  return new CliError(facts, `No web console is running at ${connect}${namespaceSuffix}`);
+  return notFound(`No web console is running at ${connect}${namespaceSuffix}`, advice);
 }

@@ -1,5 +1,6 @@
 import { messageOf } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
+import { repeatable } from '@reeve/command/input/option-value';
 import { headerName, proxyAddress } from '@reeve/command/input/proxy';
 import {
   findSignInConflicts,
@@ -37,7 +38,7 @@ export function withSignIn(command: Command): Command {
     .option(
       '--grant <grant>',
       'Rights of users, such as "group:on-call=read,operate queues:mail", "email:ADDRESS=read" or "user:NAME=read"; can be repeated',
-      (text: string, before: readonly string[] = []) => [...before, text],
+      repeatable(String),
     )
     .option('--oidc-issuer <url>', 'Sign users in through this OpenID Connect provider', issuerUrl)
     .option('--oidc-client <id>', 'Client id at the provider; its secret is $REEVE_OIDC_SECRET, which may be @FILE')

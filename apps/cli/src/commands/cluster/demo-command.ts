@@ -1,25 +1,23 @@
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withOutputOptions } from '@reeve/command/settings';
-import { type Command, Option } from 'commander';
-import { type Act, examples } from '../action.ts';
+import { Option } from 'commander';
+import type { CliCommand } from '../action.ts';
 
 /** `reeve demo`: runs tasks on a local cluster while killing its processes. */
-export function addDemo(program: Command, act: Act): void {
-  const command = program
+export function addDemo(program: CliCommand): void {
+  program
     .command('demo')
     .summary('Run a crash-recovery demo')
     .description(
       'Start a temporary cluster and process a few hundred text files while killing the primary master, a ' +
         'worker and the coordinator. Then verify the results against a direct computation and clean up.',
     )
-    .option('--files <directory>', 'Process the text files in this directory');
-  command.addOption(
-    new Option('--coordinators <count>', 'Number of coordinators').choices(['1', '3', '5']).default('1'),
-  );
-  withOutputOptions(command)
-    .addHelpText('after', examples('reeve demo', 'reeve demo --coordinators 3', 'reeve demo --files ~/notes'))
-    .action((raw: DemoInput, self: Command) => act(self, (context) => demo(context, raw)));
+    .option('--files <directory>', 'Process the text files in this directory')
+    .addOption(new Option('--coordinators <count>', 'Number of coordinators').choices(['1', '3', '5']).default('1'))
+    .globals(withOutputOptions)
+    .examples('reeve demo', 'reeve demo --coordinators 3', 'reeve demo --files ~/notes')
+    .run(demo);
 }
 
 interface DemoInput {

@@ -7,9 +7,7 @@ import { memoryWithin } from '@reeve/command/input/memory';
 import { plainName } from '@reeve/command/input/names';
 import { wholeNumber } from '@reeve/command/input/numbers';
 import { clientTls } from '@reeve/command/input/tls-files';
-import { withSettings } from '@reeve/command/settings';
 import type { MasterCount } from '@reeve/master';
-import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
@@ -17,7 +15,7 @@ import { CrashWatch } from '../../processes/crash-watch.ts';
 import { limitHeapGrowth } from '../../processes/limit-heap-growth.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawMaster extends RawStart, RawMetrics {
   readonly name?: string;
@@ -33,8 +31,8 @@ interface RawMaster extends RawStart, RawMetrics {
 /** On shutdown a master only waits for its in-flight writes. */
 const STOP_MS_MAX = 5_000;
 
-export function addMaster(program: Command, act: Act): void {
-  const command = program
+export function addMaster(program: CliCommand): void {
+  program
     .command('master')
     .summary('Run a master')
     .description(
@@ -68,13 +66,10 @@ export function addMaster(program: Command, act: Act): void {
       'Maximum total size of retained payloads and results (default: 512M; less on a small coordinator or ZooKeeper)',
       memoryWithin({ min: 1, max: 1_048_576 }),
     )
-    .option('--retain-failed <duration>', 'Retention period of failed tasks (default: 30d)', duration);
-  withSettings(withMetrics(withStartTimeout(command)))
-    .addHelpText(
-      'after',
-      examples('reeve master', 'reeve master --rank 1', 'reeve master --connect a:2181,b:2181,c:2181 --retain 1d'),
-    )
-    .action((raw: RawMaster, self: Command) => act(self, (context) => master(context, raw)));
+    .option('--retain-failed <duration>', 'Retention period of failed tasks (default: 30d)', duration)
+    .with(withStartTimeout, withMetrics)
+    .examples('reeve master', 'reeve master --rank 1', 'reeve master --connect a:2181,b:2181,c:2181 --retain 1d')
+    .run(master);
 }
 
 async function master(context: Context, raw: RawMaster): Promise<ExitCode> {

@@ -2,72 +2,44 @@ import { type Context, withReeve } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { ago, formatRequirements } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
-import { type Column, renderTable } from '@reeve/command/output/table';
-import { withSettings } from '@reeve/command/settings';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import { formatResources } from '@reeve/tasks/resources';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
-
-/** The columns of workers that are shown only if some row has a value. */
-const OPTIONAL: ReadonlySet<string> = new Set(['RELEASE', 'OFFERS']);
+import type { CliCommand } from '../action.ts';
 
 /** `reeve workers` and `reeve masters`. */
-export function addMembers(program: Command, act: Act): void {
-  withSettings(
-    program
-      .command('workers')
-      .summary('List workers')
-      .description('List connected workers with their handlers and load.')
-      .option('-w, --watch', 'Print workers as they join, change and leave'),
-  )
-    .addHelpText(
-      'after',
-      examples('reeve workers', 'reeve workers --watch', 'reeve workers --json | jq .record.handlers'),
-    )
-    .action((raw: { readonly watch?: true }, self: Command) =>
-      act(self, async (context) =>
-        raw.watch ? (await import('./watch-workers.ts')).watchWorkers(context) : showWorkers(context),
-      ),
+export function addMembers(program: CliCommand): void {
+  program
+    .command('workers')
+    .summary('List workers')
+    .description('List connected workers with their handlers and load.')
+    .option('-w, --watch', 'Print workers as they join, change and leave')
+    .examples('reeve workers', 'reeve workers --watch', 'reeve workers --json | jq .record.handlers')
+    .run(async (context, raw: { readonly watch?: true }) =>
+      raw.watch ? (await import('./watch-workers.ts')).watchWorkers(context) : showWorkers(context),
     );
-  withSettings(program.command('masters').summary('List masters').description('List the primary and standby masters.'))
-    .addHelpText('after', examples('reeve masters'))
-    .action((_raw, self: Command) => act(self, showMasters));
+  program
+    .command('masters')
+    .summary('List masters')
+    .description('List the primary and standby masters.')
+    .examples('reeve masters')
+    .run(showMasters);
 }
 
 async function showWorkers(context: Context): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const workers = await withReeve(context, (reeve) => reeve.workers({ signal }));
-  await showRows(output, {
-    rows: workers,
-    columns: workerColumns(output, Date.now()).filter(({ head, text }) => !OPTIONAL.has(head) || workers.some(text)),
-    none: 'No workers. Start one with "reeve worker".',
-  });
+  await showTable(output, workerColumns(output, Date.now()), workers);
+  if (workers.length === 0) output.note('No workers. Start one with "reeve worker".');
   return undefined;
 }
 
-async function showMasters(context: Context): Promise<ExitCode | undefined> {
+async function showMasters(context: Context): Promise<void> {
   const { output, signal } = context;
   const masters = await withReeve(context, (reeve) => reeve.masters({ signal }));
-  await showRows(output, {
-    rows: masters,
-    columns: masterColumns(output, Date.now()),
-    none: 'No masters. Start one with "reeve serve" or "reeve master".',
-  });
-  return undefined;
-}
-
-interface Rows<Row> {
-  readonly rows: readonly Row[];
-  readonly columns: readonly Column<Row>[];
-  /** Printed when there are no rows. */
-  readonly none: string;
-}
-
-async function showRows<Row>(output: Output, { rows, columns, none }: Rows<Row>): Promise<void> {
-  if (output.format === 'json') for (const row of rows) await output.json(row);
-  else if (rows.length > 0) await output.line(renderTable(columns, rows, output));
-  else output.note(none);
+  await showTable(output, masterColumns(output, Date.now()), masters);
+  if (masters.length === 0) output.note('No masters. Start one with "reeve serve" or "reeve master".');
 }
 
 function workerColumns({ colors }: Output, now: number): readonly Column<WorkerSummary>[] {
@@ -88,10 +60,11 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
     },
     {
       head: 'RELEASE',
+      isOptional: true,
       text: ({ record }) => (record?.labels.release ?? '') + (record?.pinnedOnly ? ' (pinned only)' : ''),
     },
     { head: 'QUEUES', text: ({ record }) => record?.queues.join(', ') ?? '?' },
-    { head: 'OFFERS', text: formatOffers },
+    { head: 'OFFERS', text: formatOffers, isOptional: true },
     { head: 'HANDLERS', text: formatHandlers },
   ];
 }

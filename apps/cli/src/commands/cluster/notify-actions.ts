@@ -3,7 +3,8 @@ import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { NotifyStore, NotifyTarget } from '@reeve/console/notify';
 import { isNotifyUrl, listWebhookSecrets, WebhookKeyStore } from '@reeve/sdk/following';
 
@@ -12,7 +13,7 @@ export interface RawSecret {
   readonly new?: true;
 }
 
-export async function addTarget(context: Context, name: string, url: string): Promise<ExitCode> {
+export async function addTarget(context: Context, name: string, url: string): Promise<void> {
   const { isTargetName, TARGET_NAME_RULE } = await import('@reeve/console/notify');
   if (!isTargetName(name)) throw usageError(`Invalid webhook name ${quote(name)}`, `Use ${TARGET_NAME_RULE}.`);
   requireUrl(url);
@@ -22,16 +23,13 @@ export async function addTarget(context: Context, name: string, url: string): Pr
   context.output.note(
     'Webhooks are delivered by a running console. "reeve notify secret URL" prints the signing secret.',
   );
-  return EXIT_CODES.ok;
 }
 
-export async function listTargets(context: Context): Promise<ExitCode> {
+export async function listTargets(context: Context): Promise<void> {
   const { output } = context;
   const targets = await withStore(context, (store) => store.targets());
-  if (output.format === 'json') for (const target of targets) await output.json(target);
-  else if (targets.length > 0) await output.line(renderTable(COLUMNS, targets, output));
-  else output.note('No alert webhooks. Add one with "reeve notify add NAME URL".');
-  return EXIT_CODES.ok;
+  await showTable(output, COLUMNS, targets);
+  if (targets.length === 0) output.note('No alert webhooks. Add one with "reeve notify add NAME URL".');
 }
 
 export async function removeTarget(context: Context, name: string): Promise<ExitCode> {
@@ -43,7 +41,7 @@ export async function removeTarget(context: Context, name: string): Promise<Exit
   return EXIT_CODES.ok;
 }
 
-export async function showSecret(context: Context, url: string | undefined, raw: RawSecret): Promise<ExitCode> {
+export async function showSecret(context: Context, url: string | undefined, raw: RawSecret): Promise<void> {
   const { output, settings, signal } = context;
   if (url !== undefined) requireUrl(url);
   else if (raw.new !== true)
@@ -57,7 +55,6 @@ export async function showSecret(context: Context, url: string | undefined, raw:
     const [secret] = listWebhookSecrets(keys, url, Date.now());
     await output.show({ secret }, () => secret);
   }
-  return EXIT_CODES.ok;
 }
 
 function requireUrl(url: string): void {
@@ -65,12 +62,12 @@ function requireUrl(url: string): void {
     throw usageError(`Invalid webhook URL ${quote(url)}`, 'Example: https://hooks.example.com/ops.');
 }
 
-const COLUMNS = [
-  { head: 'NAME', text: ({ name }: NotifyTarget) => name },
-  { head: 'WHEN', text: ({ when }: NotifyTarget) => when },
-  { head: 'URL', text: ({ url }: NotifyTarget) => url },
-  { head: 'ADDED', text: ({ createdAt }: NotifyTarget) => `${ago(createdAt, Date.now())} ago` },
-  { head: 'BY', text: ({ createdBy = '' }: NotifyTarget) => createdBy },
+const COLUMNS: readonly Column<NotifyTarget>[] = [
+  { head: 'NAME', text: ({ name }) => name },
+  { head: 'WHEN', text: ({ when }) => when },
+  { head: 'URL', text: ({ url }) => url },
+  { head: 'ADDED', text: ({ createdAt }) => `${ago(createdAt, Date.now())} ago` },
+  { head: 'BY', text: ({ createdBy = '' }) => createdBy },
 ];
 
 async function withStore<T>(context: Context, work: (store: NotifyStore) => Promise<T>): Promise<T> {

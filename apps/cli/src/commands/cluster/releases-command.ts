@@ -2,30 +2,23 @@ import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
-import { type Column, renderTable } from '@reeve/command/output/table';
-import { withSettings } from '@reeve/command/settings';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { ReleaseSummary } from '@reeve/sdk';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 /** `reeve releases`. */
-export function addReleases(program: Command, act: Act): void {
-  const command = program
+export function addReleases(program: CliCommand): void {
+  program
     .command('releases')
     .summary('List releases and their pinned tasks')
     .description('List the releases that have workers or pinned tasks, and whether each is still needed.')
     .option(
       '--check <release>',
       'Exit with 0 if the workers of this release can stop, and with 1 if it is still needed',
-    );
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples('reeve releases', 'reeve releases --check v41', 'reeve releases --json | jq .needed'),
     )
-    .action((raw: { readonly check?: string }, self: Command) =>
-      act(self, (context) => showReleases(context, raw.check)),
-    );
+    .examples('reeve releases', 'reeve releases --check v41', 'reeve releases --json | jq .needed')
+    .run((context, raw: { readonly check?: string }) => showReleases(context, raw.check));
 }
 
 async function showReleases(context: Context, checked: string | undefined): Promise<ExitCode> {
@@ -36,9 +29,8 @@ async function showReleases(context: Context, checked: string | undefined): Prom
     await output.show(summary, () => formatVerdict(summary));
     return summary.needed ? EXIT_CODES.failed : EXIT_CODES.ok;
   }
-  if (output.format === 'json') for (const release of releases) await output.json(release);
-  else if (releases.length > 0) await output.line(renderTable(releaseColumns(output), releases, output));
-  else output.note('No worker has a release. Name it with "reeve worker --release NAME".');
+  await showTable(output, releaseColumns(output), releases);
+  if (releases.length === 0) output.note('No worker has a release. Name it with "reeve worker --release NAME".');
   return EXIT_CODES.ok;
 }
 

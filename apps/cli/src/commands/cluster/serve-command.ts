@@ -5,12 +5,11 @@ import { publicUrl } from '@reeve/command/input/origin';
 import { withOutputOptions } from '@reeve/command/settings';
 import type { RawServe } from '@reeve/serve/config/load-config';
 import { DATA_DIR } from '@reeve/serve/data-layout';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 /** `reeve serve`: everything that a server runs, as one service. */
-export function addServe(program: Command, act: Act): void {
-  const command = program
+export function addServe(program: CliCommand): void {
+  program
     .command('serve')
     .summary('Run a server as one service')
     .description(
@@ -29,20 +28,16 @@ export function addServe(program: Command, act: Act): void {
     .option('--allow-anonymous', ALLOW_ANONYMOUS)
     .option('--handlers <files...>', 'Also run the handlers of these JavaScript or TypeScript modules')
     .option('--commands', 'Also run command tasks; anyone who can submit tasks can then run any program here')
-    .option('--agent', 'Also run an agent, for the workers of fleets');
-  withOutputOptions(withEnvFile(command))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve serve',
-        'reeve serve --data-dir /var/lib/reeve --handlers ./handlers.ts',
-        'reeve serve --config /etc/reeve/reeve.yaml --check',
-      ),
+    .option('--agent', 'Also run an agent, for the workers of fleets')
+    .with(withEnvFile)
+    .globals(withOutputOptions)
+    .examples(
+      'reeve serve',
+      'reeve serve --data-dir /var/lib/reeve --handlers ./handlers.ts',
+      'reeve serve --config /etc/reeve/reeve.yaml --check',
     )
-    .action((_raw, self: Command) =>
-      act(self, async (context) => {
-        const { runServe } = await import('@reeve/serve/run-serve');
-        return runServe(context, self.optsWithGlobals<RawServe>());
-      }),
-    );
+    .run(async (context, _raw, self: CliCommand) => {
+      const { runServe } = await import('@reeve/serve/run-serve');
+      return runServe(context, self.optsWithGlobals<RawServe>());
+    });
 }

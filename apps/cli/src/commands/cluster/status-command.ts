@@ -4,11 +4,11 @@ import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { renderDetails } from '@reeve/command/output/details';
 import { ago, count, paintState, withThousands } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
-import { withSettings } from '@reeve/command/settings';
 import type { NamespaceLead, Overview, QueueSummary, Reeve, TaskState } from '@reeve/sdk';
-import { type Command, Option } from 'commander';
-import { type Act, examples } from '../action.ts';
+import { Option } from 'commander';
+import type { CliCommand } from '../action.ts';
 import type { CheckLevel } from './check-status.ts';
 import type { Status } from './read-status.ts';
 
@@ -21,8 +21,8 @@ interface RawStatus {
   readonly check?: CheckLevel;
 }
 
-export function addStatus(program: Command, act: Act): void {
-  const command = program
+export function addStatus(program: CliCommand): void {
+  program
     .command('status')
     .summary('Show cluster status')
     .description('Show the primary master, workers, problems, task counts, and why tasks are waiting.')
@@ -35,18 +35,12 @@ export function addStatus(program: Command, act: Act): void {
         .choices(['warning', 'critical'] satisfies CheckLevel[])
         .preset('warning')
         .conflicts('watch'),
-    );
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples('reeve status', 'reeve status --watch', 'reeve status --check', 'reeve status --json | jq .tasks'),
     )
-    .action((raw: RawStatus, self: Command) =>
-      act(self, async (context) => {
-        if (raw.check !== undefined) return (await import('./check-status.ts')).checkStatus(context, raw.check);
-        return raw.watch === true ? watchStatus(context) : showStatus(context);
-      }),
-    );
+    .examples('reeve status', 'reeve status --watch', 'reeve status --check', 'reeve status --json | jq .tasks')
+    .run(async (context, raw: RawStatus) => {
+      if (raw.check !== undefined) return (await import('./check-status.ts')).checkStatus(context, raw.check);
+      return raw.watch === true ? watchStatus(context) : showStatus(context);
+    });
 }
 
 async function readShownStatus(reeve: Reeve, { settings, signal, output }: Context) {
@@ -108,11 +102,11 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
   return [details, ...queues, ...leads].join('\n\n');
 }
 
-const leadColumns = [
-  { head: 'NAMESPACE', text: ({ name }: NamespaceLead) => name },
-  { head: 'PRIMARY', text: ({ primary }: NamespaceLead) => primary ?? 'none' },
-  { head: 'STANDBYS', text: ({ backups }: NamespaceLead) => backups.join(', ') || 'none' },
-] as const;
+const leadColumns: readonly Column<NamespaceLead>[] = [
+  { head: 'NAMESPACE', text: ({ name }) => name },
+  { head: 'PRIMARY', text: ({ primary }) => primary ?? 'none' },
+  { head: 'STANDBYS', text: ({ backups }) => backups.join(', ') || 'none' },
+];
 
 function problemLines({ problems }: Status, { colors }: Pick<Output, 'colors'>): string | undefined {
   const lines = problems.flatMap(({ severity, message, advice }) => [

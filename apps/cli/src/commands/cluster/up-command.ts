@@ -1,9 +1,7 @@
-import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { formatDuration } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withEnvFile } from '@reeve/command/input/env-file';
 import { readableFiles } from '@reeve/command/input/files';
 import { ALLOW_ANONYMOUS } from '@reeve/command/input/listen-host';
@@ -14,13 +12,13 @@ import { ALLOW_ORIGIN, allowedOrigin } from '@reeve/command/input/origin';
 import { runnerUser } from '@reeve/command/input/user';
 import type { Colors } from '@reeve/command/output/colors';
 import { count } from '@reeve/command/output/format';
+import { untilAborted } from '@reeve/command/processes/interruptible';
 import type { SupervisorEvent } from '@reeve/command/processes/supervised-process';
 import { DEFAULT_CONNECT, withIdentity, withOutputOptions } from '@reeve/command/settings';
 import { DATA_DIR } from '@reeve/serve/data-layout';
 import { LocalCluster, type LocalClusterOptions } from '@reeve/serve/local-cluster';
 import type { RunnerUser } from '@reeve/worker';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawUp {
   readonly dataDir: string;
@@ -46,8 +44,8 @@ interface RawUp {
 }
 
 /** `reeve up`: runs a complete cluster on one machine. */
-export function addUp(program: Command, act: Act): void {
-  const command = program
+export function addUp(program: CliCommand): void {
+  program
     .command('up')
     .summary('Run a complete cluster on this machine')
     .description(
@@ -84,20 +82,18 @@ export function addUp(program: Command, act: Act): void {
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
     .option('--no-console', 'Do not start the web console')
-    .option('--no-history', 'Do not archive finished tasks');
-  withOutputOptions(withIdentity(withEnvFile(command)))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve up',
-        'reeve up --handlers ./handlers.ts --workers 4 --slots 8',
-        'reeve up --port 0 --data-dir /tmp/try',
-      ),
+    .option('--no-history', 'Do not archive finished tasks')
+    .with(withEnvFile, withIdentity)
+    .globals(withOutputOptions)
+    .examples(
+      'reeve up',
+      'reeve up --handlers ./handlers.ts --workers 4 --slots 8',
+      'reeve up --port 0 --data-dir /tmp/try',
     )
-    .action((_raw, self: Command) => act(self, (context) => up(context, self.optsWithGlobals<RawUp>())));
+    .run((context, _raw, self: CliCommand) => up(context, self.optsWithGlobals<RawUp>()));
 }
 
-async function up(context: Context, raw: RawUp): Promise<ExitCode> {
+async function up(context: Context, raw: RawUp): Promise<void> {
   const { output, stop } = context;
   const cluster = new LocalCluster(toClusterOptions(context, raw), (event) =>
     output.note(output.colors.yellow(formatEvent(event))),
@@ -117,7 +113,6 @@ async function up(context: Context, raw: RawUp): Promise<ExitCode> {
     await cluster.stop();
     process.off('exit', killAll);
   }
-  return EXIT_CODES.ok;
 }
 
 function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): LocalClusterOptions {
@@ -156,7 +151,7 @@ function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): Loca
 }
 
 async function stopped(stop: AbortSignal): Promise<void> {
-  if (!stop.aborted) await once(stop, 'abort');
+  await untilAborted(stop);
 }
 
 function formatEvent(event: SupervisorEvent): string {

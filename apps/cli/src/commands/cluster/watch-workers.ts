@@ -1,6 +1,6 @@
 import { type Context, openClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { count } from '@reeve/command/output/format';
+import { count, formatClock } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { decodeWorkerAnnouncement } from '@reeve/sdk/following';
 import { Layout, type WorkerRecord } from '@reeve/tasks';
@@ -40,7 +40,7 @@ async function printWorkerChange(output: Output, change: ZnodeChange): Promise<v
     const { green, yellow, red } = output.colors;
     const paint = { joined: green, changed: yellow, left: red }[kind];
     const facts = decoded.record ? `  ${formatWorker(decoded.record)}` : (decoded.problem ?? '');
-    return `${new Date(at).toTimeString().slice(0, 8)}  ${paint(kind.padEnd(7))}  ${workerId}${facts}`;
+    return `${formatClock(at)}  ${paint(kind.padEnd(7))}  ${workerId}${facts}`;
   });
 }
 

@@ -14,11 +14,9 @@ import { runnerUser } from '@reeve/command/input/user';
 import { nameOption } from '@reeve/command/name-kinds';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { withConnectionDiagnosis } from '@reeve/command/processes/wait-for-coordinator';
-import { withSettings } from '@reeve/command/settings';
 import { NAMESPACE_DEFAULT } from '@reeve/tasks/namespace-name';
 import { MEMORY_MB_MAX } from '@reeve/tasks/task';
 import type { AttemptReport, Registration, RunnerUser, RunningWorker, WorkerOptions } from '@reeve/worker';
-import type { Command } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 import { type RawResources, withResources } from '../../input/resources.ts';
 import { createLogger } from '../../logger.ts';
@@ -30,7 +28,7 @@ import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
 import { type RawTaskLogs, serveTaskLogs, withTaskLogs } from '../../processes/task-logs.ts';
 import type { StatusFileOptions } from '../../processes/worker-status-file.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawWorker extends RawStart, RawMetrics, RawResources, RawTaskLogs {
   readonly handlers?: readonly string[];
@@ -65,26 +63,15 @@ const STOP_MS_MAX = 15_000;
 
 const RESOURCE_HELP =
   'Counted resource that tasks can ask for with --needs, such as cpu=16 or memory=64G (can be repeated)';
-const EXAMPLES = examples(
-  'reeve worker --handlers ./handlers.ts --slots 8',
-  'reeve worker --commands --queues builds',
-  'reeve worker --commands --resource cpu=16 --resource memory=64G --devices gpu=0,1',
-);
 
-export function addWorker(program: Command, act: Act): void {
-  const command = program
+export function addWorker(program: CliCommand): void {
+  program
     .command('worker')
     .summary('Run a worker')
     .description('Run a worker. It executes the handlers and commands of its assigned tasks in child processes.')
     .option('--handlers <files...>', 'JavaScript or TypeScript modules that export handlers')
     .option('--watch', 'Reload handlers when their files change')
-    .addOption(
-      nameOption(
-        'handler',
-        '--check <handler>',
-        'Handler to run once as a start-up check; the worker exits if it fails',
-      ),
-    )
+    .nameOption('handler', '--check <handler>', 'Handler to run once as a start-up check; the worker exits if it fails')
     .option(
       '--commands',
       'Also run command tasks; anyone who can submit tasks can then run any program on this machine',
@@ -135,14 +122,18 @@ export function addWorker(program: Command, act: Act): void {
     )
     .option('--grace <duration>', 'Time between aborting an attempt and killing its process (default: 2s)', duration)
     .option('--show-output', 'Print handler output instead of logging it at debug level')
-    .option('--status-file <file>', "Write the worker's status to this file, for a supervisor");
-  withResources(withShutdown(command), RESOURCE_HELP);
-  withSettings(withTaskLogs(withMetrics(withEnvFile(withStartTimeout(command)))))
-    .addHelpText('after', EXAMPLES)
-    .action((raw: RawWorker, self: Command) => act(self, (context) => worker(context, raw)));
+    .option('--status-file <file>', "Write the worker's status to this file, for a supervisor")
+    .with(withShutdown, (command) => withResources(command, RESOURCE_HELP))
+    .with(withStartTimeout, withEnvFile, withMetrics, withTaskLogs)
+    .examples(
+      'reeve worker --handlers ./handlers.ts --slots 8',
+      'reeve worker --commands --queues builds',
+      'reeve worker --commands --resource cpu=16 --resource memory=64G --devices gpu=0,1',
+    )
+    .run(worker);
 }
 
-function withShutdown(command: Command): Command {
+function withShutdown(command: CliCommand): CliCommand {
   return command
     .option('--drain <duration>', 'Graceful shutdown timeout for running tasks (default: 30s)', duration)
     .option('--finish-once', 'On shutdown, wait for at-most-once tasks without a time limit (default)')

@@ -1,5 +1,4 @@
-import type { Command } from 'commander';
-import type { Act } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { addConfigExec } from './exec-command.ts';
 import { addConfigHistory } from './history-command.ts';
 import { addConfigRead } from './read-command.ts';
@@ -8,8 +7,8 @@ import { addConfigSchema } from './schema-command.ts';
 import { addConfigWatch } from './watch-command.ts';
 import { addConfigWrite } from './write-command.ts';
 
-/** `reeve config`. `line` holds the arguments after "--". */
-export function addConfig(program: Command, act: Act, line?: readonly string[]): void {
+/** `reeve config`. */
+export function addConfig(program: CliCommand): void {
   const config = program
     .command('config')
     .summary('Manage dynamic configuration')
@@ -17,11 +16,11 @@ export function addConfig(program: Command, act: Act, line?: readonly string[]):
       'Store and watch configuration under keys such as billing/limits/max, with history, schema validation and ' +
         'staged rollouts.',
     );
-  addConfigRead(config, act);
-  addConfigWrite(config, act);
-  addConfigWatch(config, act);
-  addConfigHistory(config, act);
-  addConfigExec(config, act, line);
-  addConfigSchema(config, act);
-  addConfigRollout(config, act);
+  addConfigRead(config);
+  addConfigWrite(config);
+  addConfigWatch(config);
+  addConfigHistory(config);
+  addConfigExec(config);
+  addConfigSchema(config);
+  addConfigRollout(config);
 }

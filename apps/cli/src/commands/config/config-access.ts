@@ -1,10 +1,8 @@
 import type { Client } from '@reeve/client';
 import { type Context, withClient } from '@reeve/command/context';
 import { plainName } from '@reeve/command/input/names';
-import { withSettings } from '@reeve/command/settings';
 import type { ConfigOptions, JsonValue } from '@reeve/configuration';
 import type { Command } from 'commander';
-import { examples } from '../action.ts';
 
 /** Builds the options for the configuration classes: path, author and the schemas of Reeve's own keys. */
 export async function configOptions({ settings }: Context, author?: string): Promise<ConfigOptions> {
@@ -33,11 +31,6 @@ export function withAuthorOptions(command: Command): Command {
   return command
     .option('-m, --comment <text>', 'Comment to record in the history')
     .option('--author <name>', 'Author to record in the history (default: user@host)', plainName);
-}
-
-/** Adds the connection options and the help examples. */
-export function withSettingsAndExamples(command: Command, ...lines: readonly string[]): Command {
-  return withSettings(command).addHelpText('after', examples(...lines));
 }
 
 /** Formats a value for a shell: strings verbatim, anything else as JSON. */

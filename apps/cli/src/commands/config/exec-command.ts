@@ -4,13 +4,10 @@ import type { Context } from '@reeve/command/context';
 import type { ExitCode } from '@reeve/command/exit-codes';
 import { duration } from '@reeve/command/input/duration';
 import { optionValue } from '@reeve/command/input/option-value';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { plainText } from '@reeve/command/output/terminal-text';
-import type { Command } from 'commander';
 import { addPair } from '../../input/pairs.ts';
-import type { Act } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { commandLine } from '../recipes/lock-options.ts';
-import { withSettingsAndExamples } from './config-access.ts';
 import { type RawFollowing, startFollowing, withFollowOptions } from './follow-options.ts';
 
 interface RawExec extends RawFollowing {
@@ -25,8 +22,8 @@ interface RawExec extends RawFollowing {
 
 const GRACE_MS = 10_000;
 
-export function addConfigExec(config: Command, act: Act, line: readonly string[] | undefined): void {
-  const exec = config
+export function addConfigExec(config: CliCommand): void {
+  config
     .command('exec')
     .summary('Run a command with config values and reload it on changes')
     .description(
@@ -34,7 +31,7 @@ export function addConfigExec(config: Command, act: Act, line: readonly string[]
         'a file. When the values change, restart COMMAND or send it a signal. Exits with the exit code of COMMAND.',
     )
     .usage('[options] KEY… -- COMMAND [ARG…]')
-    .addArgument(nameArgument('config_key', '<keys...>', 'Keys or key prefixes'))
+    .nameArgument('config_key', '<keys...>', 'Keys or key prefixes')
     .option('--out <file>', 'Write the values to this file: NAME=value lines if it ends in .env, otherwise JSON')
     .option('--template <file>', 'Handlebars template for --out; keys are available as nested objects')
     .option(
@@ -49,24 +46,17 @@ export function addConfigExec(config: Command, act: Act, line: readonly string[]
     .option('--prefix <text>', 'Prefix for environment variable names; not used with --out')
     .option('--once', 'Use the current values and do not watch for changes')
     .option('--label <name=value>', 'Subscriber label for targeted rollouts (can be repeated)', addPair)
-    .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration);
-  withSettingsAndExamples(
-    withFollowOptions(exec),
-    'reeve config exec billing -- node server.js',
-    "reeve config exec web --out nginx.conf --template nginx.hbs --check 'nginx -t -c $PWD/{}' --signal HUP -- nginx -g 'daemon off;'",
-    'reeve config exec billing --once -- printenv BILLING_LIMITS_MAX',
-  ).action((keys: readonly string[], raw: RawExec, self: Command) =>
-    act(self, (context) => execWithConfig(context, { keys, raw, line })),
-  );
+    .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration)
+    .with(withFollowOptions)
+    .examples(
+      'reeve config exec billing -- node server.js',
+      "reeve config exec web --out nginx.conf --template nginx.hbs --check 'nginx -t -c $PWD/{}' --signal HUP -- nginx -g 'daemon off;'",
+      'reeve config exec billing --once -- printenv BILLING_LIMITS_MAX',
+    )
+    .run(execWithConfig);
 }
 
-interface ExecLine {
-  readonly keys: readonly string[];
-  readonly raw: RawExec;
-  readonly line: readonly string[] | undefined;
-}
-
-async function execWithConfig(context: Context, { keys, raw, line }: ExecLine): Promise<ExitCode> {
+async function execWithConfig(context: Context, keys: readonly string[], raw: RawExec): Promise<ExitCode> {
   if (raw.out === undefined) {
     const dependent = (['template', 'check', 'signal'] as const).find((option) => raw[option] !== undefined);
     if (dependent !== undefined) throw usageError(`--${dependent} requires --out`);
@@ -75,7 +65,7 @@ async function execWithConfig(context: Context, { keys, raw, line }: ExecLine): 
     context.output.note('Warning: --prefix has no effect with --out.');
   if (raw.once === true && raw.signal !== undefined)
     context.output.note('Warning: --signal has no effect with --once.');
-  const command = commandLine(line, `reeve config exec ${keys.join(' ')} -- COMMAND`);
+  const command = commandLine(context.line, `reeve config exec ${keys.join(' ')} -- COMMAND`);
   const [{ ConfigFile }, { ConfiguredProcess }] = await Promise.all([
     import('../../processes/config-file.ts'),
     import('../../processes/configured-process.ts'),

@@ -1,37 +1,29 @@
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { formatTime } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
 import type { ConfigVersion } from '@reeve/configuration';
-import type { Command } from 'commander';
-import type { Act } from '../action.ts';
-import { withConfig, withSettingsAndExamples } from './config-access.ts';
+import type { CliCommand } from '../action.ts';
+import { withConfig } from './config-access.ts';
 
 const LINES = 20;
 
-export function addConfigHistory(config: Command, act: Act): void {
-  const history = config
+export function addConfigHistory(config: CliCommand): void {
+  config
     .command('history')
     .summary('Show the change history of a key')
     .description('List the versions of a key or of all keys under a prefix, including deleted keys, newest first.')
-    .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix'))
+    .nameArgument('config_key', '<key>', 'Key or key prefix')
     .option(
       '-n, --lines <number>',
       `Maximum number of versions to list (default: ${LINES})`,
       wholeNumber({ min: 1, max: 100_000 }),
-    );
-  withSettingsAndExamples(
-    history,
-    'reeve config history billing/limits/max',
-    'reeve config history billing --json',
-  ).action((key: string, raw: { readonly lines?: number }, self: Command) =>
-    act(self, (context) => showHistory(context, key, raw.lines ?? LINES)),
-  );
+    )
+    .examples('reeve config history billing/limits/max', 'reeve config history billing --json')
+    .run((context, key: string, raw: { readonly lines?: number }) => showHistory(context, key, raw.lines ?? LINES));
 }
 
-async function showHistory(context: Context, key: string, lines: number): Promise<ExitCode> {
+async function showHistory(context: Context, key: string, lines: number): Promise<void> {
   const { ConfigHistory } = await import('@reeve/configuration');
   const { output, signal } = context;
   const all = await withConfig(context, undefined, (client, options) =>
@@ -40,7 +32,6 @@ async function showHistory(context: Context, key: string, lines: number): Promis
   const versions = all.slice(0, lines);
   if (output.format === 'json') for (const version of versions) await output.json(version);
   else await output.line(renderTable(buildColumns(Date.now()), versions, output));
-  return EXIT_CODES.ok;
 }
 
 function buildColumns(now: number) {

@@ -1,11 +1,9 @@
-import { CliError } from '@reeve/command/cli-error';
+import { notFound } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { renderTable } from '@reeve/command/output/table';
-import type { Command } from 'commander';
-import type { Act } from '../action.ts';
-import { valueText, withConfig, withSettingsAndExamples } from './config-access.ts';
+import type { CliCommand } from '../action.ts';
+import { valueText, withConfig } from './config-access.ts';
 
 interface RawGet {
   readonly at?: number;
@@ -13,29 +11,28 @@ interface RawGet {
 }
 
 /** `reeve config get` and `list`. */
-export function addConfigRead(config: Command, act: Act): void {
-  const get = config
+export function addConfigRead(config: CliCommand): void {
+  config
     .command('get')
     .summary('Print a value')
     .description(
       'Print the value of a key: strings verbatim, anything else as JSON. A key prefix is printed as one object.',
     )
-    .addArgument(nameArgument('config_key', '<key>', 'Key, such as billing/limits/max, or key prefix, such as billing'))
-    .option('--default <text>', 'Value to print if the key does not exist');
-  withSettingsAndExamples(
-    get,
-    'reeve config get billing/limits/max',
-    'reeve config get billing',
-    'reeve config get flags/new-ui --default false',
-  ).action((key: string, raw: RawGet, self: Command) => act(self, (context) => getKey(context, key, raw)));
-  const list = config
+    .nameArgument('config_key', '<key>', 'Key, such as billing/limits/max, or key prefix, such as billing')
+    .option('--default <text>', 'Value to print if the key does not exist')
+    .examples(
+      'reeve config get billing/limits/max',
+      'reeve config get billing',
+      'reeve config get flags/new-ui --default false',
+    )
+    .run(getKey);
+  config
     .command('list')
     .summary('List keys')
     .description('List keys with their values and versions.')
-    .addArgument(nameArgument('config_key', '[tree]', 'List only this key and the keys under it'));
-  withSettingsAndExamples(list, 'reeve config list', 'reeve config list billing --json').action(
-    (tree: string | undefined, _raw: object, self: Command) => act(self, (context) => listKeys(context, tree)),
-  );
+    .nameArgument('config_key', '[tree]', 'List only this key and the keys under it')
+    .examples('reeve config list', 'reeve config list billing --json')
+    .run(listKeys);
 }
 
 async function getKey(context: Context, key: string, raw: RawGet): Promise<ExitCode> {
@@ -61,7 +58,7 @@ async function getKey(context: Context, key: string, raw: RawGet): Promise<ExitC
   });
 }
 
-async function listKeys(context: Context, tree: string | undefined): Promise<ExitCode> {
+async function listKeys(context: Context, tree: string | undefined): Promise<void> {
   const { ConfigReader } = await import('@reeve/configuration');
   const { output, signal } = context;
   const found = await withConfig(context, undefined, (client, options) =>
@@ -69,15 +66,13 @@ async function listKeys(context: Context, tree: string | undefined): Promise<Exi
   );
   if (output.format === 'json') {
     for (const one of found) await output.json(one);
-    return EXIT_CODES.ok;
+    return;
   }
-  if (found.length === 0)
-    throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound }, 'No config keys found');
+  if (found.length === 0) throw notFound('No config keys found');
   const columns = [
     { head: 'KEY', text: ({ key }: { key: string }) => key },
     { head: 'VERSION', text: (row: { version: number }) => String(row.version), align: 'right' as const },
     { head: 'VALUE', text: (row: (typeof found)[number]) => JSON.stringify(row.value) },
   ];
   await output.line(renderTable<(typeof found)[number]>(columns, found, output));
-  return EXIT_CODES.ok;
 }

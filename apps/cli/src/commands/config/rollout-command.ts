@@ -1,13 +1,11 @@
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { nameArgument } from '@reeve/command/name-kinds';
 import { count } from '@reeve/command/output/format';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
 import type { ConfigRollouts, RolloutFollower, RolloutStatus } from '@reeve/configuration';
-import type { Command } from 'commander';
-import type { Act } from '../action.ts';
-import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
+import type { CliCommand } from '../action.ts';
+import { withAuthorOptions, withConfig } from './config-access.ts';
 import { type RawStage, stageText, toStage, withStageOptions } from './stage-options.ts';
 
 interface RawEnd {
@@ -16,7 +14,7 @@ interface RawEnd {
 }
 
 /** `reeve config rollout`: staged rollouts of config changes. */
-export function addConfigRollout(config: Command, act: Act): void {
+export function addConfigRollout(config: CliCommand): void {
   const rollout = config
     .command('rollout')
     .summary('Manage staged rollouts')
@@ -25,34 +23,30 @@ export function addConfigRollout(config: Command, act: Act): void {
         'its keys, and finish it with "complete" or "abort".',
     );
   const keyed = (name: string, description: string) =>
-    rollout
-      .command(name)
-      .description(description)
-      .addArgument(nameArgument('config_key', '<key>', 'Any key in the rollout'));
-  withSettingsAndExamples(
-    rollout
-      .command('status')
-      .description('Show active rollouts and the subscribers that have applied them.')
-      .addArgument(nameArgument('config_key', '[key]', 'Any key in the rollout (default: all rollouts)')),
-    'reeve config rollout status',
-    'reeve config rollout status billing/limits/max',
-  ).action((key: string | undefined, _raw: object, self: Command) => act(self, (context) => showStatus(context, key)));
-  withSettingsAndExamples(
-    withStageOptions(keyed('advance', 'Change the percentage or labels that a rollout targets.')),
-    'reeve config rollout advance billing/limits/max --share 50%',
-  ).action((key: string, raw: RawStage, self: Command) => act(self, (context) => advance(context, key, raw)));
-  withSettingsAndExamples(
-    withAuthorOptions(keyed('complete', 'Publish the new values to all subscribers.')),
-    'reeve config rollout complete billing/limits/max',
-  ).action((key: string, raw: RawEnd, self: Command) => act(self, (context) => complete(context, key, raw)));
-  withSettingsAndExamples(
-    withAuthorOptions(keyed('abort', 'Abort a rollout. All subscribers return to the published values.')),
-    'reeve config rollout abort billing/limits/max',
-  ).action((key: string, raw: RawEnd, self: Command) => act(self, (context) => abort(context, key, raw)));
-  withSettingsAndExamples(
-    rollout.command('followers').description('List subscribers and the version that each has applied.'),
-    'reeve config rollout followers',
-  ).action((_raw: object, self: Command) => act(self, showFollowers));
+    rollout.command(name).description(description).nameArgument('config_key', '<key>', 'Any key in the rollout');
+  rollout
+    .command('status')
+    .description('Show active rollouts and the subscribers that have applied them.')
+    .nameArgument('config_key', '[key]', 'Any key in the rollout (default: all rollouts)')
+    .examples('reeve config rollout status', 'reeve config rollout status billing/limits/max')
+    .run(showStatus);
+  keyed('advance', 'Change the percentage or labels that a rollout targets.')
+    .with(withStageOptions)
+    .examples('reeve config rollout advance billing/limits/max --share 50%')
+    .run(advance);
+  keyed('complete', 'Publish the new values to all subscribers.')
+    .with(withAuthorOptions)
+    .examples('reeve config rollout complete billing/limits/max')
+    .run(complete);
+  keyed('abort', 'Abort a rollout. All subscribers return to the published values.')
+    .with(withAuthorOptions)
+    .examples('reeve config rollout abort billing/limits/max')
+    .run(abort);
+  rollout
+    .command('followers')
+    .description('List subscribers and the version that each has applied.')
+    .examples('reeve config rollout followers')
+    .run(showFollowers);
 }
 
 async function withRollouts<T>(
@@ -64,7 +58,7 @@ async function withRollouts<T>(
   return withConfig(context, author, (client, options) => work(new ConfigRollouts(client, options)));
 }
 
-async function showStatus(context: Context, key: string | undefined): Promise<ExitCode> {
+async function showStatus(context: Context, key: string | undefined): Promise<void> {
   const { output, signal } = context;
   const found = await withRollouts(context, undefined, async (rollouts) => {
     const keys =
@@ -73,7 +67,6 @@ async function showStatus(context: Context, key: string | undefined): Promise<Ex
   });
   for (const status of found) await output.show(status, () => statusText(status));
   if (found.length === 0) output.note('No active rollouts.');
-  return EXIT_CODES.ok;
 }
 
 function statusText({ id, stage, entries, author, comment, followers }: RolloutStatus): string {
@@ -97,7 +90,7 @@ function labelText(labels: Readonly<Record<string, string>>): string {
     .join('');
 }
 
-async function advance(context: Context, key: string, raw: RawStage): Promise<ExitCode> {
+async function advance(context: Context, key: string, raw: RawStage): Promise<void> {
   const stage = toStage(raw);
   if (stage === undefined)
     throw usageError(
@@ -106,41 +99,29 @@ async function advance(context: Context, key: string, raw: RawStage): Promise<Ex
     );
   await withRollouts(context, undefined, (rollouts) => rollouts.advance(key, stage, { signal: context.signal }));
   await context.output.show({ key, stage }, () => `Rollout of ${key} advanced to ${stageText(stage)}`);
-  return EXIT_CODES.ok;
 }
 
-async function complete(context: Context, key: string, { comment, author }: RawEnd): Promise<ExitCode> {
+async function complete(context: Context, key: string, { comment, author }: RawEnd): Promise<void> {
   const options = { comment, signal: context.signal };
   const revision = await withRollouts(context, author, (rollouts) => rollouts.complete(key, options));
   await context.output.show({ key, revision }, () => `version ${revision}: ${key} published to all subscribers`);
-  return EXIT_CODES.ok;
 }
 
-async function abort(context: Context, key: string, { comment, author }: RawEnd): Promise<ExitCode> {
+async function abort(context: Context, key: string, { comment, author }: RawEnd): Promise<void> {
   const options = { comment, signal: context.signal };
   await withRollouts(context, author, (rollouts) => rollouts.abort(key, options));
   await context.output.show({ key }, () => `Rollout of ${key} aborted`);
-  return EXIT_CODES.ok;
 }
 
-async function showFollowers(context: Context): Promise<ExitCode> {
+async function showFollowers(context: Context): Promise<void> {
   const { output, signal } = context;
   const followers = await withRollouts(context, undefined, (rollouts) => rollouts.followers({ signal }));
-  if (output.format === 'json') {
-    for (const follower of followers) await output.json(follower);
-    return EXIT_CODES.ok;
-  }
-  type Row = (typeof followers)[number];
-  const columns = [
-    { head: 'SUBSCRIBER', text: ({ id }: Row) => id },
-    {
-      head: 'VERSION',
-      text: ({ applied }: Row) => String(Math.max(0, ...Object.values(applied))),
-      align: 'right' as const,
-    },
-    { head: 'LABELS', text: ({ labels }: Row) => labelText(labels).trim() },
-    { head: 'KEYS', text: ({ follows }: Row) => (follows.length === 0 ? 'all' : follows.join(' ')) },
+  const columns: readonly Column<(typeof followers)[number]>[] = [
+    { head: 'SUBSCRIBER', text: ({ id }) => id },
+    { head: 'VERSION', text: ({ applied }) => String(Math.max(0, ...Object.values(applied))), align: 'right' },
+    { head: 'LABELS', text: ({ labels }) => labelText(labels).trim() },
+    { head: 'KEYS', text: ({ follows }) => (follows.length === 0 ? 'all' : follows.join(' ')) },
   ];
-  await output.line(renderTable(columns, followers, output));
-  return EXIT_CODES.ok;
+  if (output.format === 'json') for (const follower of followers) await output.json(follower);
+  else await output.line(renderTable(columns, followers, output));
 }

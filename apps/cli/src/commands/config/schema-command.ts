@@ -1,14 +1,11 @@
-import { CliError, usageError } from '@reeve/command/cli-error';
+import { notFound, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPayload } from '@reeve/command/input/json-input';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { JsonSchema } from '@reeve/configuration';
-import type { Command } from 'commander';
-import type { Act } from '../action.ts';
-import { configOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
+import type { CliCommand } from '../action.ts';
+import { configOptions, withConfig } from './config-access.ts';
 
-export function addConfigSchema(config: Command, act: Act): void {
+export function addConfigSchema(config: CliCommand): void {
   const schema = config
     .command('schema')
     .summary('Manage validation schemas')
@@ -16,38 +13,36 @@ export function addConfigSchema(config: Command, act: Act): void {
       'Manage the JSON Schemas that validate every change. The schema of a key validates its value; the schema ' +
         'of a key prefix validates an object of all keys under it.',
     );
-  withSettingsAndExamples(
-    schema
-      .command('set')
-      .description('Set a schema. Existing values must conform to it.')
-      .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix'))
-      .argument('<schema>', 'JSON Schema: inline, @FILE, or - for standard input'),
-    `reeve config schema set billing/limits/max '{"type": "integer", "minimum": 0}'`,
-    'reeve config schema set billing @billing.schema.json',
-  ).action((key: string, text: string, _raw: object, self: Command) =>
-    act(self, (context) => setSchema(context, key, text)),
-  );
-  withSettingsAndExamples(
-    schema
-      .command('get')
-      .description('Print a schema.')
-      .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix')),
-    'reeve config schema get billing',
-  ).action((key: string, _raw: object, self: Command) => act(self, (context) => getSchema(context, key)));
-  withSettingsAndExamples(
-    schema.command('list').description('List the keys that have a schema, including built-in keys.'),
-    'reeve config schema list',
-  ).action((_raw: object, self: Command) => act(self, listSchemas));
-  withSettingsAndExamples(
-    schema
-      .command('delete')
-      .description('Delete a schema.')
-      .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix')),
-    'reeve config schema delete billing',
-  ).action((key: string, _raw: object, self: Command) => act(self, (context) => deleteSchema(context, key)));
+  schema
+    .command('set')
+    .description('Set a schema. Existing values must conform to it.')
+    .nameArgument('config_key', '<key>', 'Key or key prefix')
+    .argument('<schema>', 'JSON Schema: inline, @FILE, or - for standard input')
+    .examples(
+      `reeve config schema set billing/limits/max '{"type": "integer", "minimum": 0}'`,
+      'reeve config schema set billing @billing.schema.json',
+    )
+    .run(setSchema);
+  schema
+    .command('get')
+    .description('Print a schema.')
+    .nameArgument('config_key', '<key>', 'Key or key prefix')
+    .examples('reeve config schema get billing')
+    .run(getSchema);
+  schema
+    .command('list')
+    .description('List the keys that have a schema, including built-in keys.')
+    .examples('reeve config schema list')
+    .run(listSchemas);
+  schema
+    .command('delete')
+    .description('Delete a schema.')
+    .nameArgument('config_key', '<key>', 'Key or key prefix')
+    .examples('reeve config schema delete billing')
+    .run(deleteSchema);
 }
 
-async function setSchema(context: Context, key: string, text: string): Promise<ExitCode> {
+async function setSchema(context: Context, key: string, text: string): Promise<void> {
   const schema = (await readPayload(text, process.stdin)) as JsonSchema;
   await rejectBuiltIn(context, key);
   const { ConfigSchemas } = await import('@reeve/configuration');
@@ -56,7 +51,6 @@ async function setSchema(context: Context, key: string, text: string): Promise<E
     new ConfigSchemas(client, options).set(key, schema, { signal }),
   );
   await output.show({ key }, () => `Set the schema of ${key}`);
-  return EXIT_CODES.ok;
 }
 
 /** Built-in schemas are not stored as znodes, so they cannot be changed or deleted. */
@@ -78,26 +72,22 @@ async function allSchemas(context: Context): Promise<Readonly<Record<string, Jso
   return { ...(await configOptions(context)).schemas, ...published };
 }
 
-async function getSchema(context: Context, key: string): Promise<ExitCode> {
+async function getSchema(context: Context, key: string): Promise<void> {
   const schema = (await allSchemas(context))[key];
-  if (schema === undefined)
-    throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound }, `${key} has no schema`);
+  if (schema === undefined) throw notFound(`${key} has no schema`);
   await context.output.show(schema, () => JSON.stringify(schema, null, 2));
-  return EXIT_CODES.ok;
 }
 
-async function listSchemas(context: Context): Promise<ExitCode> {
+async function listSchemas(context: Context): Promise<void> {
   const keys = Object.keys(await allSchemas(context)).toSorted();
   if (context.output.format === 'json') await context.output.json(keys);
   else for (const key of keys) await context.output.line(key);
-  return EXIT_CODES.ok;
 }
 
-async function deleteSchema(context: Context, key: string): Promise<ExitCode> {
+async function deleteSchema(context: Context, key: string): Promise<void> {
   await rejectBuiltIn(context, key);
   const { ConfigSchemas } = await import('@reeve/configuration');
   const { signal, output } = context;
   await withConfig(context, undefined, (client, options) => new ConfigSchemas(client, options).remove(key, { signal }));
   await output.show({ key }, () => `Deleted the schema of ${key}`);
-  return EXIT_CODES.ok;
 }

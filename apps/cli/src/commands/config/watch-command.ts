@@ -1,30 +1,23 @@
 import { messageOf } from '@reeve/base';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { nameArgument } from '@reeve/command/name-kinds';
 import type { Output } from '@reeve/command/output/output';
 import type { ConfigEvent, KeyChange } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { addPair } from '../../input/pairs.ts';
 import { addRoleHint } from '../../role-hint.ts';
-import type { Act } from '../action.ts';
-import { withSettingsAndExamples } from './config-access.ts';
+import type { CliCommand } from '../action.ts';
 import { type RawFollowing, startFollowing, withFollowOptions } from './follow-options.ts';
 
-export function addConfigWatch(config: Command, act: Act): void {
-  const watch = config
+export function addConfigWatch(config: CliCommand): void {
+  config
     .command('watch')
     .summary('Print changes as they happen')
     .description('Print the old and new value of each change until interrupted. Reconnects automatically.')
-    .addArgument(nameArgument('config_key', '[keys...]', 'Keys or key prefixes (default: all keys)'))
-    .option('--label <name=value>', 'Subscriber label for targeted rollouts (can be repeated)', addPair);
-  withSettingsAndExamples(
-    withFollowOptions(watch),
-    'reeve config watch',
-    'reeve config watch billing flags/new-ui --json',
-  ).action((keys: readonly string[], raw: RawFollowing, self: Command) =>
-    act(self, (context) => watchKeys(context, keys, raw)),
-  );
+    .nameArgument('config_key', '[keys...]', 'Keys or key prefixes (default: all keys)')
+    .option('--label <name=value>', 'Subscriber label for targeted rollouts (can be repeated)', addPair)
+    .with(withFollowOptions)
+    .examples('reeve config watch', 'reeve config watch billing flags/new-ui --json')
+    .run(watchKeys);
 }
 
 async function watchKeys(context: Context, keys: readonly string[], raw: RawFollowing): Promise<ExitCode> {

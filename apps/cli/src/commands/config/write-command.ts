@@ -2,13 +2,12 @@ import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
+import { nameOption } from '@reeve/command/name-kinds';
 import type { Changes, Stage } from '@reeve/configuration';
-import type { Command } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
-import type { Act } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { parseAssignments, readDocument } from './assignments.ts';
-import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
+import { withAuthorOptions, withConfig } from './config-access.ts';
 import type { SettingsChange } from './setting-warnings.ts';
 import { type RawStage, toStage, withStageOptions } from './stage-options.ts';
 
@@ -35,23 +34,17 @@ interface RawRollback extends RawAuthorship {
 const version = wholeNumber({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 /** `reeve config set`, `delete` and `rollback`. */
-export function addConfigWrite(config: Command, act: Act): void {
-  addSet(config, act);
-  addDelete(config, act);
-  addRollback(config, act);
-}
-
-function addSet(config: Command, act: Act): void {
-  const set = config
+export function addConfigWrite(config: CliCommand): void {
+  config
     .command('set')
     .summary('Set values')
     .description(
       'Set values atomically. Each value is parsed as JSON if valid and otherwise stored as a string. @FILE ' +
         'reads a file, and - reads standard input. With --share or --label, start a staged rollout instead.',
     )
-    .addArgument(nameArgument('config_assignment', '[assignments...]', 'Values to set, as KEY=VALUE'))
+    .nameArgument('config_assignment', '[assignments...]', 'Values to set, as KEY=VALUE')
     .option('-f, --file <file>', 'Read values from a JSON file; nested objects become nested keys')
-    .addOption(nameOption('config_key', '--under <key>', 'Key prefix for the values of --file'))
+    .nameOption('config_key', '--under <key>', 'Key prefix for the values of --file')
     .option('--text', 'Store all values as strings')
     .addOption(
       nameOption(
@@ -59,51 +52,36 @@ function addSet(config: Command, act: Act): void {
         '--expect <key=version>',
         'Fail unless the key has this version; 0 means it must not exist (can be repeated)',
       ).argParser(addPair),
-    );
-  withSettingsAndExamples(
-    withStageOptions(withAuthorOptions(set)),
-    "reeve config set billing/limits/max=5 billing/currency=EUR -m 'new limits'",
-    'reeve config set --file billing.json --under billing',
-    'reeve config set billing/limits/max=6 --share 10%',
-    'reeve config set billing/limits/max=6 --expect billing/limits/max=17',
-  ).action((words: readonly string[], raw: RawSet, self: Command) =>
-    act(self, (context) => setKeys(context, words, raw)),
-  );
-}
-
-function addDelete(config: Command, act: Act): void {
-  const remove = config
+    )
+    .with(withAuthorOptions, withStageOptions)
+    .examples(
+      "reeve config set billing/limits/max=5 billing/currency=EUR -m 'new limits'",
+      'reeve config set --file billing.json --under billing',
+      'reeve config set billing/limits/max=6 --share 10%',
+      'reeve config set billing/limits/max=6 --expect billing/limits/max=17',
+    )
+    .run(setKeys);
+  config
     .command('delete')
     .summary('Delete keys')
     .description('Delete keys atomically. Their history is kept, so they can be restored with "rollback".')
-    .addArgument(nameArgument('config_key', '<keys...>', 'Keys to delete'))
-    .option('-r, --recursive', 'Also delete the keys under each prefix');
-  withSettingsAndExamples(
-    withAuthorOptions(remove),
-    'reeve config delete billing/currency',
-    'reeve config delete -r billing',
-  ).action((keys: readonly string[], raw: RawDelete, self: Command) =>
-    act(self, (context) => deleteKeys(context, keys, raw)),
-  );
-}
-
-function addRollback(config: Command, act: Act): void {
-  const rollback = config
+    .nameArgument('config_key', '<keys...>', 'Keys to delete')
+    .option('-r, --recursive', 'Also delete the keys under each prefix')
+    .with(withAuthorOptions)
+    .examples('reeve config delete billing/currency', 'reeve config delete -r billing')
+    .run(deleteKeys);
+  config
     .command('rollback')
     .summary('Restore an earlier version')
     .description(
       'Restore keys to their values at an earlier version, recorded as a new version. Without --to, undo the ' +
         'last change.',
     )
-    .addArgument(nameArgument('config_key', '<keys...>', 'Keys or key prefixes'))
-    .option('--to <version>', 'Version to restore, from "reeve config history"', version);
-  withSettingsAndExamples(
-    withAuthorOptions(rollback),
-    'reeve config rollback billing',
-    'reeve config rollback billing --to 17',
-  ).action((keys: readonly string[], raw: RawRollback, self: Command) =>
-    act(self, (context) => rollBack(context, keys, raw)),
-  );
+    .nameArgument('config_key', '<keys...>', 'Keys or key prefixes')
+    .option('--to <version>', 'Version to restore, from "reeve config history"', version)
+    .with(withAuthorOptions)
+    .examples('reeve config rollback billing', 'reeve config rollback billing --to 17')
+    .run(rollBack);
 }
 
 async function setKeys(context: Context, words: readonly string[], raw: RawSet): Promise<ExitCode> {
@@ -157,7 +135,7 @@ async function beginRollout(
   return EXIT_CODES.ok;
 }
 
-async function deleteKeys(context: Context, keys: readonly string[], raw: RawDelete): Promise<ExitCode> {
+async function deleteKeys(context: Context, keys: readonly string[], raw: RawDelete): Promise<void> {
   const { ConfigPublisher, ConfigReader } = await import('@reeve/configuration');
   const { signal } = context;
   const published = await withConfig(context, raw.author, async (client, config) => {
@@ -170,15 +148,13 @@ async function deleteKeys(context: Context, keys: readonly string[], raw: RawDel
     return new ConfigPublisher(client, config).publish({ remove }, { comment: raw.comment, signal });
   });
   await context.output.show(published, () => `version ${published.revision}: deleted ${published.keys.join(', ')}`);
-  return EXIT_CODES.ok;
 }
 
-async function rollBack(context: Context, keys: readonly string[], raw: RawRollback): Promise<ExitCode> {
+async function rollBack(context: Context, keys: readonly string[], raw: RawRollback): Promise<void> {
   const { ConfigPublisher } = await import('@reeve/configuration');
   const options = { comment: raw.comment, signal: context.signal };
   const published = await withConfig(context, raw.author, (client, config) =>
     new ConfigPublisher(client, config).rollback({ keys, to: raw.to }, options),
   );
   await context.output.show(published, () => `version ${published.revision}: rolled back ${published.keys.join(', ')}`);
-  return EXIT_CODES.ok;
 }

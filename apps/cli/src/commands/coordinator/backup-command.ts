@@ -4,12 +4,9 @@ import type { BackupFacts, BackupStream, CreatedBackup, VersionFences } from '@r
 import { formatZxid } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { wholeNumber } from '@reeve/command/input/numbers';
 import { withIdentity, withOutputOptions } from '@reeve/command/settings';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
-import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
+import type { CliCommand } from '../action.ts';
+import { type RawDataDirs, resolveDataDirs, withDataDirOptions, withFenceAbove } from './data-dir-options.ts';
 
 interface RawBackup extends RawDataDirs {
   readonly out: string;
@@ -29,8 +26,8 @@ export const PRIMARY_EPOCHS: VersionFences = {
   notice: 'restored',
 };
 
-export function addBackup(coordinator: Command, act: Act): void {
-  const command = coordinator
+export function addBackup(coordinator: CliCommand): void {
+  coordinator
     .command('backup')
     .summary('Back up a coordinator')
     .description(
@@ -43,19 +40,17 @@ export function addBackup(coordinator: Command, act: Act): void {
     .option(
       '-c, --connect <hosts>',
       'Coordinators to download from, as host:port[,host:port…] (default: $REEVE_CONNECT)',
-    );
-  withOutputOptions(withIdentity(withDataDirOptions(command)))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve coordinator backup --connect a:2181,b:2181,c:2181 --out monday.backup',
-        'reeve coordinator backup --data-dir ./data --out monday.backup',
-      ),
     )
-    .action((_raw, self: Command) => act(self, (context) => backUp(context, allOptions(self))));
+    .with(withDataDirOptions, withIdentity)
+    .globals(withOutputOptions)
+    .examples(
+      'reeve coordinator backup --connect a:2181,b:2181,c:2181 --out monday.backup',
+      'reeve coordinator backup --data-dir ./data --out monday.backup',
+    )
+    .run((context, _raw, self: CliCommand) => backUp(context, self.optsWithGlobals()));
 }
 
-async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
+async function backUp(context: Context, raw: RawBackup): Promise<void> {
   const { output, signal } = context;
   if (raw.out !== '-') {
     const { facts, bytes } = await writeBackup(context, raw, raw.out);
@@ -63,7 +58,7 @@ async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
       { ...facts, bytes, file: raw.out },
       () => `${describeBackup(facts)}, ${bytes} bytes in ${raw.out}`,
     );
-    return EXIT_CODES.ok;
+    return;
   }
   if (process.stdout.isTTY)
     throw usageError(
@@ -74,7 +69,6 @@ async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
   // Standard output carries the backup.
   if (output.format === 'json') process.stderr.write(`${JSON.stringify({ ...facts, bytes })}\n`);
   else output.note(`${describeBackup(facts)}, ${bytes} bytes`);
-  return EXIT_CODES.ok;
 }
 
 async function writeBackup(context: Context, raw: RawBackup, out: string | BackupStream): Promise<CreatedBackup> {
@@ -90,8 +84,8 @@ async function writeBackup(context: Context, raw: RawBackup, out: string | Backu
   return createBackup(await resolveDataDirs(context, raw), out);
 }
 
-export function addRestore(coordinator: Command, act: Act): void {
-  const command = coordinator
+export function addRestore(coordinator: CliCommand): void {
+  coordinator
     .command('restore')
     .summary('Restore a backup into an empty directory')
     .description(
@@ -101,30 +95,23 @@ export function addRestore(coordinator: Command, act: Act): void {
     )
     .requiredOption('--from <file>', 'Backup file, or - for standard input')
     .option('--verify', 'Only verify the integrity of the backup')
-    .option(
-      '--fence-above <token>',
-      'Highest fencing token issued so far; only needed with a wrong clock, or soon after another restore',
-      wholeNumber({ min: 0, max: Number.MAX_SAFE_INTEGER }),
-    );
-  withOutputOptions(withDataDirOptions(command))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve coordinator restore --from monday.backup --data-dir ./restored',
-        'reeve coordinator restore --from monday.backup --config /etc/reeve/zoo.cfg',
-        'reeve coordinator restore --from monday.backup --verify',
-      ),
+    .with(withFenceAbove, withDataDirOptions)
+    .globals(withOutputOptions)
+    .examples(
+      'reeve coordinator restore --from monday.backup --data-dir ./restored',
+      'reeve coordinator restore --from monday.backup --config /etc/reeve/zoo.cfg',
+      'reeve coordinator restore --from monday.backup --verify',
     )
-    .action((_raw, self: Command) => act(self, (context) => restore(context, allOptions(self))));
+    .run((context, _raw, self: CliCommand) => restore(context, self.optsWithGlobals()));
 }
 
-async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
+async function restore(context: Context, raw: RawRestore): Promise<void> {
   const { readBackup, restoreBackup } = await import('@reeve/archive');
   const { output, signal } = context;
   if (raw.verify) {
     const { facts, bytes } = await readBackup(raw.from);
     await output.show({ ...facts, bytes, file: raw.from }, () => `${raw.from} is valid: ${describeBackup(facts)}`);
-    return EXIT_CODES.ok;
+    return;
   }
   const { dataDirectory, logDirectory, otherFiles, isMember } = await resolveDataDirs(context, raw);
   const { facts, zxidFloor } = await restoreBackup(raw.from, {
@@ -144,7 +131,6 @@ async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
   output.note(
     'At-most-once tasks that may have run since the backup finish as lost; check them, then retry or delete them.',
   );
-  return EXIT_CODES.ok;
 }
 
 export function describeBackup({ zxid, znodes, ephemerals, sessions, madeMs }: BackupFacts): string {

@@ -2,19 +2,16 @@ import { formatMebibytes } from '@reeve/base';
 import { MEBIBYTE } from '@reeve/base/units';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withoutNamespace } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { memoryWithin } from '@reeve/command/input/memory';
-import { withSettings } from '@reeve/command/settings';
 import type { CapacityReport } from '@reeve/operations/limits/capacity';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawCapacity {
   readonly set?: number;
 }
 
-export function addCoordinatorCapacity(coordinator: Command, act: Act): void {
-  const command = coordinator
+export function addCoordinatorCapacity(coordinator: CliCommand): void {
+  coordinator
     .command('capacity')
     .summary('Show the capacity, or set it on Apache ZooKeeper')
     .description(
@@ -25,13 +22,12 @@ export function addCoordinatorCapacity(coordinator: Command, act: Act): void {
       '--set <size>',
       'New capacity on Apache ZooKeeper; at most 80% of its heap, less 360M',
       memoryWithin({ min: 16, max: 2 ** 20 }),
-    );
-  withSettings(command)
-    .addHelpText('after', examples('reeve coordinator capacity', 'reeve coordinator capacity --set 2G'))
-    .action((raw: RawCapacity, self: Command) => act(self, (context) => showCapacity(context, raw)));
+    )
+    .examples('reeve coordinator capacity', 'reeve coordinator capacity --set 2G')
+    .run(showCapacity);
 }
 
-async function showCapacity(context: Context, { set }: RawCapacity): Promise<ExitCode> {
+async function showCapacity(context: Context, { set }: RawCapacity): Promise<void> {
   const { resolveCapacity } = await import('@reeve/operations/limits/capacity');
   const setBytes = set && set * MEBIBYTE;
   // The setting gets its ACL from the roles of the cluster's root.
@@ -43,7 +39,6 @@ async function showCapacity(context: Context, { set }: RawCapacity): Promise<Exi
       "The capacity of Reeve's coordinators follows from their --memory-limit.",
     );
   await context.output.show(capacity, () => formatCapacity(capacity));
-  return EXIT_CODES.ok;
 }
 
 function formatCapacity(capacity: CapacityReport): string {

@@ -9,10 +9,9 @@ import { port } from '@reeve/command/input/numbers';
 import { interruptible } from '@reeve/command/processes/interruptible';
 import { instructions, toHealth } from '@reeve/command/processes/parent';
 import { withOutputOptions } from '@reeve/command/settings';
-import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { addBackup, addRestore } from './backup-command.ts';
 import { addCoordinatorCapacity } from './capacity-command.ts';
 import { addCoordinatorCompare } from './compare-command.ts';
@@ -47,7 +46,7 @@ interface RawCoordinator {
 const STOP_MS_MAX = 10_000;
 
 /** `reeve coordinator`: runs one member of the ensemble. */
-export function addCoordinator(program: Command, act: Act): void {
+export function addCoordinator(program: CliCommand): void {
   const command = program
     .command('coordinator')
     .summary('Run a coordinator')
@@ -72,17 +71,17 @@ export function addCoordinator(program: Command, act: Act): void {
     .option('--allow-anonymous', ALLOW_ANONYMOUS)
     .option('--tls-cert <file>', 'Serve TLS with this certificate (PEM)')
     .option('--tls-key <file>', 'Private key of the certificate (PEM)')
-    .option('--tls-ca <file>', 'Require client certificates signed by these CAs (PEM)');
-  withOutputOptions(command)
-    .addHelpText('after', examples('reeve coordinator --data-dir ./data', 'reeve coordinator --config zoo.cfg'))
-    .action((raw: RawCoordinator, self: Command) => act(self, (context) => serveCoordinator(context, raw)));
-  addBackup(command, act);
-  addRestore(command, act);
-  addInspect(command, act);
-  addCoordinatorStatus(command, act);
-  addCoordinatorCapacity(command, act);
-  addCoordinatorCompare(command, act);
-  addCoordinatorMembers(command, act);
+    .option('--tls-ca <file>', 'Require client certificates signed by these CAs (PEM)')
+    .globals(withOutputOptions)
+    .examples('reeve coordinator --data-dir ./data', 'reeve coordinator --config zoo.cfg')
+    .run(serveCoordinator);
+  addBackup(command);
+  addRestore(command);
+  addInspect(command);
+  addCoordinatorStatus(command);
+  addCoordinatorCapacity(command);
+  addCoordinatorCompare(command);
+  addCoordinatorMembers(command);
 }
 
 async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<ExitCode> {

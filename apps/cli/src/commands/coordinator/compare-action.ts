@@ -1,10 +1,11 @@
 import { formatZxid } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
-import { CliError } from '@reeve/command/cli-error';
+import { CliError, refusal } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { clientTls } from '@reeve/command/input/tls-files';
 import type { Output } from '@reeve/command/output/output';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
 import { type Comparison, compareReplicas } from '@reeve/console/compare-replicas';
 import { type EnsembleView, hasStoppedOverData, parseAddresses, queryEnsemble } from '@reeve/console/ensemble';
@@ -38,7 +39,7 @@ export async function showComparison(context: Context, { timeout = TIMEOUT_MS }:
   const deadline = timeoutSignal(timeout);
   const view = await compare(context, AbortSignal.any([context.signal, deadline])).catch((error: unknown) => {
     if (!deadline.aborted) throw error;
-    const facts = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, advice: 'Raise --timeout.' } as const;
+    const facts = { code: 'deadline_exceeded', advice: 'Raise --timeout.' } as const;
     throw new CliError(facts, 'The comparison has not finished in time');
   });
   await context.output.show(view, () => formatComparison(view, context.output));
@@ -85,11 +86,11 @@ function formatComparison(view: ComparisonView, output: Pick<Output, 'colors' | 
     different: `${colors.red('different')}: ${difference}`,
     incomplete: `${colors.yellow('incomplete')}: not every member could be compared ${at}`,
   };
-  const columns = [
-    { head: 'ID', text: ({ id }: ComparedMember) => String(id), align: 'right' },
-    { head: 'DIGEST', text: ({ digest }: ComparedMember) => digest ?? '-' },
+  const columns: readonly Column<ComparedMember>[] = [
+    { head: 'ID', text: ({ id }) => String(id), align: 'right' },
+    { head: 'DIGEST', text: ({ digest }) => digest ?? '-' },
     { head: 'RESULT', text: describeVerdict },
-  ] as const;
+  ];
   const advice = view.stopped.map(({ address, message }) => `${address}: ${message}.`);
   return [summaries[view.status], renderTable(columns, view.members, output), ...advice].join('\n\n');
 }
@@ -103,15 +104,10 @@ function describeVerdict({ verdict, isCopy }: ComparedMember): string {
 
 function noLeader(): CliError {
   const advice = 'List every member in --connect, and check them with "reeve coordinator status".';
-  return new CliError({ code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice }, 'No leader is reachable');
+  return new CliError({ code: 'unreachable', advice }, 'No leader is reachable');
 }
 
 function unsupported(leader: string): CliError {
   const message = `The leader ${leader} cannot compare replicas: it runs Apache ZooKeeper`;
   return refusal(message);
-}
-
-function refusal(message: string, advice?: string): CliError {
-  const facts = { code: 'refused', exitCode: EXIT_CODES.refused } as const;
-  return new CliError(advice === undefined ? facts : { ...facts, advice }, message);
 }

@@ -1,6 +1,7 @@
 import type { DataDirectories } from '@reeve/archive';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
+import { wholeNumber } from '@reeve/command/input/numbers';
 import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 
@@ -11,17 +12,12 @@ export interface RawDataDirs {
   readonly logDir?: string;
 }
 
-/** Adds `--data-dir`, `--log-dir` and `--config`. */
+/** Adds `--data-dir`, `--log-dir` and `--config`. `reeve coordinator` consumes two of them, so use `optsWithGlobals()`. */
 export function withDataDirOptions(command: Command): Command {
   return command
     .option('--data-dir <directory>', 'Data directory of the coordinator')
     .option('--log-dir <directory>', 'Transaction log directory, if separate')
     .option('--config <file>', 'Read both directories from this zoo.cfg file');
-}
-
-/** Includes the parent's options, because `reeve coordinator` consumes --data-dir and --config itself. */
-export function allOptions<Raw extends RawDataDirs>(command: Command): Raw {
-  return command.optsWithGlobals<Raw>();
 }
 
 /** A coordinator's directories, and what its configuration file says about them. */
@@ -47,4 +43,12 @@ export async function resolveDataDirs(
     throw usageError('A data directory is required', 'Pass --data-dir DIRECTORY or --config FILE.');
   }
   return { dataDirectory: dataDir, logDirectory: logDir ?? dataDir, otherFiles: [], isMember: false, logger };
+}
+
+export function withFenceAbove(command: Command): Command {
+  return command.option(
+    '--fence-above <token>',
+    'Highest fencing token issued so far; only needed with a wrong clock, or soon after another restore',
+    wholeNumber({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+  );
 }

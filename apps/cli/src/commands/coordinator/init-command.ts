@@ -2,14 +2,12 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { quote, refusal, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { parseDestination, parseHosts, type RawBackups, withBackupOptions } from '@reeve/command/input/cluster-options';
 import { optionValue } from '@reeve/command/input/option-value';
 import { readTextSync } from '@reeve/command/input/text-input';
 import type { Output } from '@reeve/command/output/output';
 import { withOutputOptions } from '@reeve/command/settings';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawInit extends RawBackups {
   readonly hosts: readonly string[];
@@ -22,8 +20,8 @@ interface RawInit extends RawBackups {
 /** The options that only a new directory takes. */
 const FIRST_OPTIONS = ['backups', 'secrets', 'database', 'blobs'] as const;
 
-export function addInit(program: Command, act: Act): void {
-  const command = program
+export function addInit(program: CliCommand): void {
+  program
     .command('init')
     .summary('Generate certificates, credentials and settings for a cluster')
     .description(
@@ -31,8 +29,8 @@ export function addInit(program: Command, act: Act): void {
         'with its settings and its systemd unit. Makes no network connections.',
     )
     .argument('<directory>', 'Directory for the files; keep it secret')
-    .requiredOption('--hosts <names>', 'Comma-separated host names or IP addresses', parseHosts);
-  withBackupOptions(command)
+    .requiredOption('--hosts <names>', 'Comma-separated host names or IP addresses', parseHosts)
+    .with(withBackupOptions)
     .option(
       '--database <url>',
       'PostgreSQL URL or @FILE, for history on two hosts (default: SQLite on the first host)',
@@ -44,19 +42,16 @@ export function addInit(program: Command, act: Act): void {
       optionValue(parseBucket),
     )
     .option('--update', 'Change the hosts of an existing directory, and keep its secrets and edits')
-    .option('--restore', 'With --update, allow all hosts to be new, because they will start from a backup');
-  withOutputOptions(command)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --backups s3://bucket/reeve --blobs s3://bucket/values --secrets s3.env',
-        'reeve init cluster --update --hosts 10.0.0.1,10.0.0.3,10.0.0.4',
-      ),
+    .option('--restore', 'With --update, allow all hosts to be new, because they will start from a backup')
+    .globals(withOutputOptions)
+    .examples(
+      'reeve init cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --backups s3://bucket/reeve --blobs s3://bucket/values --secrets s3.env',
+      'reeve init cluster --update --hosts 10.0.0.1,10.0.0.3,10.0.0.4',
     )
-    .action((directory: string, raw: RawInit, self: Command) => act(self, (context) => init(context, directory, raw)));
+    .run(init);
 }
 
-async function init({ output }: Context, name: string, raw: RawInit): Promise<ExitCode> {
+async function init({ output }: Context, name: string, raw: RawInit): Promise<void> {
   const { hosts, update } = raw;
   const directory = resolve(name);
   const files = await (update ? updateFiles(output, directory, raw) : createFiles(output, directory, raw));
@@ -66,7 +61,6 @@ async function init({ output }: Context, name: string, raw: RawInit): Promise<Ex
       `${hosts.length} coordinators tolerate no more failures than ${hosts.length - 1}. Use an odd number of hosts.`,
     );
   }
-  return EXIT_CODES.ok;
 }
 
 async function createFiles(output: Output, directory: string, raw: RawInit): Promise<readonly string[]> {

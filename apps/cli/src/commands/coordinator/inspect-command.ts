@@ -4,10 +4,9 @@ import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withOutputOptions } from '@reeve/command/settings';
 import type { SessionId } from '@reeve/wire';
-import type { Command } from 'commander';
 import { InvalidArgumentError } from 'commander';
-import { type Act, examples } from '../action.ts';
-import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
+import type { CliCommand } from '../action.ts';
+import { type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
 
 interface RawInspect extends RawDataDirs {
   readonly file?: string;
@@ -19,8 +18,8 @@ interface RawInspect extends RawDataDirs {
   readonly tree?: true;
 }
 
-export function addInspect(coordinator: Command, act: Act): void {
-  const command = coordinator
+export function addInspect(coordinator: CliCommand): void {
+  coordinator
     .command('inspect')
     .summary('Inspect transaction logs, snapshots and backups')
     .description(
@@ -33,17 +32,15 @@ export function addInspect(coordinator: Command, act: Act): void {
     .option('--to-zxid <zxid>', 'Last transaction to show; with --tree, show the state after it', zxid)
     .option('--session <id>', 'Show only the transactions of this session', sessionText)
     .option('--data', 'Show znode data as well as its length')
-    .option('--tree', 'Show sessions and znodes instead of transactions');
-  withOutputOptions(withDataDirOptions(command))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve coordinator inspect --data-dir ./data --path /reeve/tasks',
-        'reeve coordinator inspect --data-dir ./data --tree --to-zxid 0x1f4',
-        'reeve coordinator inspect --file monday.backup --json',
-      ),
+    .option('--tree', 'Show sessions and znodes instead of transactions')
+    .with(withDataDirOptions)
+    .globals(withOutputOptions)
+    .examples(
+      'reeve coordinator inspect --data-dir ./data --path /reeve/tasks',
+      'reeve coordinator inspect --data-dir ./data --tree --to-zxid 0x1f4',
+      'reeve coordinator inspect --file monday.backup --json',
     )
-    .action((_raw, self: Command) => act(self, (context) => inspect(context, allOptions(self))));
+    .run((context, _raw, self: CliCommand) => inspect(context, self.optsWithGlobals()));
 }
 
 async function inspect(context: Context, raw: RawInspect): Promise<ExitCode> {

@@ -1,17 +1,17 @@
 import type { AuthInfo, Client, ClientOptions } from '@reeve/client';
 import { splitChroot } from '@reeve/command/chroot';
-import { CliError, interrupted, quote, usageError } from '@reeve/command/cli-error';
+import { interrupted, quote, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { addIdentity } from '@reeve/command/input/identities';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { repeatable } from '@reeve/command/input/option-value';
 import { clientTls, type TlsFiles } from '@reeve/command/input/tls-files';
 import { withOutputOptions } from '@reeve/command/settings';
 import type { MigrateOptions } from '@reeve/migration';
-import type { Command } from 'commander';
 import { createLogger } from '../../logger.ts';
 import { comparisonLines, reportLines, shortcomings } from '../../output/migration.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawMigrate {
   readonly from: string;
@@ -41,31 +41,28 @@ const SESSION_MS = 30_000;
 /** Large enough for a hundred znodes of maximum size in one reply. */
 const REPLY_BYTES_MAX = 256 * 1024 * 1024;
 
-export function addMigrate(program: Command, act: Act): void {
-  const command = program
+export function addMigrate(program: CliCommand): void {
+  program
     .command('migrate')
     .summary('Copy znodes between Apache ZooKeeper and Reeve')
     .description(
       'Copy znodes with their data, ACLs and sequence counters from one ZooKeeper service to another. The ' +
         'source can stay in use; copying repeats until nothing changes. --from-data-dir also preserves container ' +
         'and TTL znodes. Ephemeral znodes are not copied. Exits with 1 if the target still differs.',
-    );
-  withScope(withSides(command))
+    )
+    .with(withSides, withScope)
     .option('--dry-run', 'Show what would be copied without writing')
     .option('--continue', 'Synchronize a non-empty target, overwriting and deleting znodes as needed')
-    .option('--verify', 'Compare both sides afterwards; with --dry-run, only compare');
-  withOutputOptions(command)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve migrate --from zk1:2181 --to reeve:2181 --auth @super.txt --from-data-dir /var/lib/zookeeper',
-        'reeve migrate --from zk1:2181 --to reeve:2181 --auth @super.txt --continue --verify',
-      ),
+    .option('--verify', 'Compare both sides afterwards; with --dry-run, only compare')
+    .globals(withOutputOptions)
+    .examples(
+      'reeve migrate --from zk1:2181 --to reeve:2181 --auth @super.txt --from-data-dir /var/lib/zookeeper',
+      'reeve migrate --from zk1:2181 --to reeve:2181 --auth @super.txt --continue --verify',
     )
-    .action((raw: RawMigrate, self: Command) => act(self, (context) => migrateBetween(context, raw)));
+    .run(migrateBetween);
 }
 
-function withSides(command: Command): Command {
+function withSides(command: CliCommand): CliCommand {
   return command
     .requiredOption('--from <hosts>', 'Source servers: host:port[,host:port…][/chroot]')
     .requiredOption('--to <hosts>', 'Target servers: host:port[,host:port…][/chroot]')
@@ -86,10 +83,10 @@ function withSides(command: Command): Command {
     .option('--all-persistent', 'Assume that the source has no container or TTL znodes');
 }
 
-function withScope(command: Command): Command {
+function withScope(command: CliCommand): CliCommand {
   return command
     .option('--path <path>', 'Root of the subtree to copy', '/')
-    .option('--exclude <path>', 'Subtree to skip (can be repeated)', addPath)
+    .option('--exclude <path>', 'Subtree to skip (can be repeated)', repeatable(String))
     .option('--quotas', 'Also copy the quotas under /zookeeper/quota')
     .option(
       '--counter-max <number>',
@@ -97,10 +94,6 @@ function withScope(command: Command): Command {
       wholeNumber({ min: 0, max: 0x7fffffff }),
       COUNTER_PAIRS_MAX,
     );
-}
-
-function addPath(path: string, before: readonly string[] = []): readonly string[] {
-  return [...before, path];
 }
 
 async function migrateBetween(context: Context, raw: RawMigrate): Promise<ExitCode> {
@@ -218,10 +211,8 @@ function isChrooted(servers: string): boolean {
 
 function checkedPath(path: string): string {
   if (path === '/' || /^(?:\/[^/]+)+$/.test(path)) return path;
-  const facts = {
-    code: 'usage',
-    exitCode: EXIT_CODES.usage,
-    advice: 'A path starts with "/" and has no trailing slash, such as /shop/tills.',
-  } as const;
-  throw new CliError(facts, `Invalid znode path ${quote(path)}`);
+  throw usageError(
+    `Invalid znode path ${quote(path)}`,
+    'A path starts with "/" and has no trailing slash, such as /shop/tills.',
+  );
 }

@@ -1,10 +1,8 @@
 import { resolve } from 'node:path';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count } from '@reeve/command/output/format';
 import { withOutputOptions } from '@reeve/command/settings';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 const INSTALL = 'Run "reeve cluster apply", or copy each host\'s directory to its /etc/reeve.';
 
@@ -36,24 +34,24 @@ const STEPS = [
 ] as const;
 
 /** `reeve rotate`: replaces the secrets in a directory from `reeve init`. */
-export function addRotate(program: Command, act: Act): void {
+export function addRotate(program: CliCommand): void {
   const rotate = program
     .command('rotate')
     .summary('Rotate the certificates and passwords of a cluster')
     .description('Rotate the secrets in a directory from "reeve init". Makes no network connections.');
   for (const step of STEPS) {
-    const command = rotate
+    rotate
       .command(step.name)
       .summary(step.summary)
       .description(`${step.summary}.`)
-      .argument('<directory>', 'Directory that "reeve init" wrote');
-    withOutputOptions(command)
-      .addHelpText('after', examples(`reeve rotate ${step.name} cluster`))
-      .action((directory: string, _raw, self: Command) => act(self, (context) => runStep(context, directory, step)));
+      .argument('<directory>', 'Directory that "reeve init" wrote')
+      .globals(withOutputOptions)
+      .examples(`reeve rotate ${step.name} cluster`)
+      .run((context, directory: string) => runStep(context, directory, step));
   }
 }
 
-async function runStep({ output }: Context, name: string, { run, next }: (typeof STEPS)[number]): Promise<ExitCode> {
+async function runStep({ output }: Context, name: string, { run, next }: (typeof STEPS)[number]): Promise<void> {
   const [{ readClusterDirectory, writeClusterDirectory }, steps] = await Promise.all([
     import('@reeve/hosts/cluster-directory'),
     import('@reeve/hosts/rotate-secrets').then(
@@ -71,5 +69,4 @@ async function runStep({ output }: Context, name: string, { run, next }: (typeof
   await output.show({ directory, files }, () =>
     files.length === 0 ? `Nothing to change in ${name}.` : `Changed ${count(files.length, 'file')} in ${name}. ${next}`,
   );
-  return EXIT_CODES.ok;
 }

@@ -6,10 +6,8 @@ import { duration } from '@reeve/command/input/duration';
 import { clientTls } from '@reeve/command/input/tls-files';
 import type { Output } from '@reeve/command/output/output';
 import { renderTable } from '@reeve/command/output/table';
-import { withSettings } from '@reeve/command/settings';
 import { type EnsembleView, listCertificateProblems, type MemberStatus, queryEnsemble } from '@reeve/console/ensemble';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 /** Exit codes by status, as monitoring systems expect them. */
 const STATUS_EXIT_CODES = { whole: 0, degraded: 1, no_quorum: 2 } as const satisfies Record<
@@ -28,8 +26,8 @@ interface Status extends EnsembleView {
   readonly capacityError?: string;
 }
 
-export function addCoordinatorStatus(coordinator: Command, act: Act): void {
-  const command = coordinator
+export function addCoordinatorStatus(coordinator: CliCommand): void {
+  coordinator
     .command('status')
     .summary('Show the health of the ensemble')
     .description(
@@ -37,13 +35,9 @@ export function addCoordinatorStatus(coordinator: Command, act: Act): void {
         'and shows more for those that allow "mntr". Exits with 0 if healthy, 1 if degraded or nearly full, ' +
         'and 2 without a quorum.',
     )
-    .option('--wait <duration>', 'Wait up to this long for the ensemble to become healthy', duration);
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples('reeve coordinator status --connect a:2181,b:2181,c:2181', 'reeve coordinator status --wait 2m'),
-    )
-    .action((raw: RawStatus, self: Command) => act(self, (context) => showStatus(context, raw)));
+    .option('--wait <duration>', 'Wait up to this long for the ensemble to become healthy', duration)
+    .examples('reeve coordinator status --connect a:2181,b:2181,c:2181', 'reeve coordinator status --wait 2m')
+    .run(showStatus);
 }
 
 interface RawStatus {

@@ -17,8 +17,7 @@ import { codeOf, messageOf } from '@reeve/base';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { renderTable } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import { type Reeve, ReeveError } from '@reeve/sdk';
 import { getSession, listReceivedKeys } from '@reeve/sdk/changing';
 import { KEY_BYTES, KEY_FILE_VARIABLE, keepEncrypted, readKeyFile, requireKeyId } from '@reeve/sdk-core/encryption';
@@ -36,7 +35,7 @@ interface KeyUse {
 }
 
 /** `reeve encryption add-key` */
-export async function addKey({ output }: Context, keyId: string, raw: { readonly file?: string }): Promise<ExitCode> {
+export async function addKey({ output }: Context, keyId: string, raw: { readonly file?: string }): Promise<void> {
   requireKeyId(keyId, 'The argument');
   const given = raw.file || process.env[KEY_FILE_VARIABLE];
   if (!given) throw usageError('The key file is not named', `Pass --file, or set ${KEY_FILE_VARIABLE}.`);
@@ -53,7 +52,6 @@ export async function addKey({ output }: Context, keyId: string, raw: { readonly
   });
   await (output.format === 'json' ? output.json({ keyId, file }) : output.line(`Added the key ${keyId} to ${file}.`));
   output.note('Keep a copy apart from the backups of the cluster. Without the key, its tasks cannot be read.');
-  return EXIT_CODES.ok;
 }
 
 /** A lost key erases its tasks, so the write is atomic and durable, and its temporary file excludes a second writer. */
@@ -90,7 +88,7 @@ function replaceFile(file: string, build: () => string): void {
 }
 
 /** `reeve encryption usage` */
-export async function showUsage(context: Context): Promise<ExitCode> {
+export async function showUsage(context: Context): Promise<void> {
   const uses = await withReeve(context, (reeve) => countKeyUses(keepEncrypted(reeve), context.signal));
   const { output } = context;
   const columns = [
@@ -100,10 +98,8 @@ export async function showUsage(context: Context): Promise<ExitCode> {
       text: (use: KeyUse) => String(use[name]),
     })),
   ];
-  if (output.format === 'json') for (const use of uses) await output.json(use);
-  else if (uses.length > 0) await output.line(renderTable(columns, uses, output));
-  else output.note('There are no tasks and no schedules.');
-  return EXIT_CODES.ok;
+  await showTable(output, columns, uses);
+  if (uses.length === 0) output.note('There are no tasks and no schedules.');
 }
 
 /** @throws ReeveError `history_unavailable`, because a count that is too low would let an operator delete a key in use */

@@ -1,8 +1,8 @@
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPayload } from '@reeve/command/input/json-input';
 import { ago } from '@reeve/command/output/format';
-import { type Column, renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { EmitOptions, EventSubscription } from '@reeve/sdk';
 
 export interface EmitFlags extends Pick<EmitOptions, 'id' | 'idFor' | 'fairnessKey' | 'encryptionKeyId'> {
@@ -18,16 +18,15 @@ const COLUMNS: readonly Column<EventSubscription>[] = [
   { head: 'OFFERED', text: ({ workers, offeredAt }) => (workers > 0 ? 'now' : `${ago(offeredAt, Date.now())} ago`) },
 ];
 
-export async function listSubscriptions(context: Context): Promise<ExitCode> {
+export async function listSubscriptions(context: Context): Promise<void> {
   const { output, signal } = context;
   const subscriptions = await withReeve(context, (reeve) => reeve.subscriptions.list({ signal }));
-  if (output.format === 'json') for (const subscription of subscriptions) await output.json(subscription);
-  else if (subscriptions.length > 0) await output.line(renderTable(COLUMNS, subscriptions, output));
-  else output.note('No subscriptions. Start a worker with a handler that has the option "on".');
-  return EXIT_CODES.ok;
+  await showTable(output, COLUMNS, subscriptions);
+  if (subscriptions.length === 0)
+    output.note('No subscriptions. Start a worker with a handler that has the option "on".');
 }
 
-export async function emitEvent(context: Context, event: string, flags: EmitFlags): Promise<ExitCode> {
+export async function emitEvent(context: Context, event: string, flags: EmitFlags): Promise<void> {
   const { output, signal } = context;
   const { id, idFor, fairnessKey, encryptionKeyId, tag: tags } = flags;
   const payload = flags.payload === undefined ? null : await readPayload(flags.payload, process.stdin);
@@ -38,15 +37,13 @@ export async function emitEvent(context: Context, event: string, flags: EmitFlag
   if (emitted.duplicate) output.note('This id was emitted before, so no task was created.');
   else if (emitted.tasks.length === 0)
     output.note('All subscriptions to the event were removed, so no task was created.');
-  return EXIT_CODES.ok;
 }
 
-export async function unsubscribe(context: Context, event: string, handler: string): Promise<ExitCode> {
+export async function unsubscribe(context: Context, event: string, handler: string): Promise<void> {
   const { output, signal } = context;
   const removed = await withReeve(context, (reeve) => reeve.subscriptions.remove(event, handler, { signal }));
   await output.show(
     { event, handler, removed },
     () => `${handler}  ${removed ? 'unsubscribed from' : 'was not subscribed to'} ${event}`,
   );
-  return EXIT_CODES.ok;
 }

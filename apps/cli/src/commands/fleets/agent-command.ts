@@ -15,14 +15,13 @@ import { port } from '@reeve/command/input/numbers';
 import { optionValue } from '@reeve/command/input/option-value';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { instructions, toHealth } from '@reeve/command/processes/parent';
-import { identityEnvironment, withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
+import { identityEnvironment } from '@reeve/command/settings';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 import { type RawResources, withResources } from '../../input/resources.ts';
 import { createLogger } from '../../logger.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawAgent extends RawStart, RawResources, RawListenCertificate {
   readonly host?: string;
@@ -39,9 +38,12 @@ interface RawAgent extends RawStart, RawResources, RawListenCertificate {
 /** Shutdown time for the agent itself, after its workers have exited. */
 const STOP_MS_MAX = 5_000;
 
+const RESOURCE_HELP =
+  'Counted resource to divide among workers, such as cpu=32 (can be repeated; default: all CPUs, and --memory)';
+
 /** `reeve agent`: runs the workers of fleets on this machine. */
-export function addAgent(program: Command, act: Act): void {
-  const command = program
+export function addAgent(program: CliCommand): void {
+  program
     .command('agent')
     .summary('Run the agent that supervises fleet workers on this machine')
     .description(
@@ -75,17 +77,11 @@ export function addAgent(program: Command, act: Act): void {
       '--session-timeout <duration>',
       'Heartbeat timeout before this host is considered offline (default: 10s)',
       sessionDuration,
-    );
-  withResources(
-    command,
-    'Counted resource to divide among workers, such as cpu=32 (can be repeated; default: all CPUs, and --memory)',
-  );
-  withSettings(withStartTimeout(withListenCertificate(command, 'releases and logs')))
-    .addHelpText(
-      'after',
-      examples('reeve agent --label zone=a --memory 8G', 'reeve agent --connect a:2181,b:2181,c:2181'),
     )
-    .action((raw: RawAgent, self: Command) => act(self, (context) => agent(context, raw)));
+    .with((command) => withResources(command, RESOURCE_HELP))
+    .with((command) => withListenCertificate(command, 'releases and logs'), withStartTimeout)
+    .examples('reeve agent --label zone=a --memory 8G', 'reeve agent --connect a:2181,b:2181,c:2181')
+    .run(agent);
 }
 
 async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {

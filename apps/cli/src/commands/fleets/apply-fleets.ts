@@ -1,5 +1,5 @@
 import { formatDuration, formatNames } from '@reeve/base';
-import { CliError, usageError } from '@reeve/command/cli-error';
+import { refusal, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withFleets } from '@reeve/command/fleet-access';
@@ -121,8 +121,7 @@ function requireCompatibleHosts(
   });
   if (unfit.length === 0) return;
   const advice = `Upgrade these hosts, select others with "hosts" in the fleet file, or correct the release's package.json.`;
-  const facts = { code: 'refused', exitCode: EXIT_CODES.refused, advice } as const;
-  throw new CliError(facts, `Some hosts cannot run the release of fleet ${name}:\n${unfit.join('\n')}`);
+  throw refusal(`Some hosts cannot run the release of fleet ${name}:\n${unfit.join('\n')}`, advice);
 }
 
 interface Change {

@@ -5,7 +5,7 @@ import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withFleets } from '@reeve/command/fleet-access';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
-import { renderTable } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { HostReport } from '@reeve/fleets';
 import { type HostDrain, isDrained } from '@reeve/fleets';
 import { waitForFleetWorkers } from '@reeve/hosts/deploy/wait-for-workers';
@@ -21,12 +21,11 @@ interface DrainRequest {
 export async function listHosts(context: Context): Promise<ExitCode> {
   const { output } = context;
   const hosts = await withFleets(context, (store) => store.listHosts({ signal: context.signal }));
-  if (output.format === 'json') for (const host of hosts) await output.json(host);
-  else if (hosts.length === 0)
+  await showTable(output, buildColumns(Date.now()), hosts);
+  if (hosts.length === 0)
     output.note(
       'No hosts. Run "reeve agent", or "reeve serve" with an agent, on each machine that should run workers.',
     );
-  else await output.line(renderTable(buildColumns(Date.now()), hosts, output));
   return EXIT_CODES.ok;
 }
 
@@ -34,12 +33,11 @@ export async function drainHosts(
   context: Context,
   names: readonly string[],
   { forMs, reason, waitMs }: DrainRequest,
-): Promise<ExitCode> {
+): Promise<void> {
   const since = Date.now();
   const until = forMs === undefined ? {} : { until: since + forMs };
   await changeHosts(context, names, { since, ...until, by: localIdentity(), ...(reason !== undefined && { reason }) });
   if (waitMs !== undefined) await waitForFleetWorkers(context, names, waitMs);
-  return EXIT_CODES.ok;
 }
 
 export function resumeHosts(context: Context, names: readonly string[]): Promise<ExitCode> {

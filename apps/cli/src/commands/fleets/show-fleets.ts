@@ -1,7 +1,7 @@
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { withFleets } from '@reeve/command/fleet-access';
 import { count, formatTime } from '@reeve/command/output/format';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
 import type { HostReport } from '@reeve/fleets';
 import {
@@ -18,20 +18,19 @@ import { isEmpty } from '../../fleets/follow-rollout.ts';
 import { fleetNotFound } from './fleet-messages.ts';
 
 /** `reeve fleet list`. */
-export async function listFleets(context: Context): Promise<ExitCode> {
+export async function listFleets(context: Context): Promise<void> {
   const { output } = context;
   const { fleets, hosts } = await withFleets(context, (store) => store.read());
   if (output.format === 'json') {
     for (const fleet of fleets) await output.json(toFleetReport(fleet, hosts));
-    return EXIT_CODES.ok;
+    return;
   }
   if (fleets.length === 0) output.note('No fleets. Create one with "reeve fleet apply FILE".');
   else await output.line(renderTable(columns(hosts), fleets, output));
-  return EXIT_CODES.ok;
 }
 
 /** `reeve fleet get`. */
-export async function getFleet(context: Context, name: string): Promise<ExitCode> {
+export async function getFleet(context: Context, name: string): Promise<void> {
   const { output } = context;
   const { fleets, hosts } = await withFleets(context, (store) => store.read());
   const fleet = fleets.find((one) => one.name === name);
@@ -59,7 +58,6 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
         .join('\n');
     },
   );
-  return EXIT_CODES.ok;
 }
 
 /** Describes the check or the watch of the last rollout, unless the problem already does. */
@@ -112,28 +110,28 @@ function stateText(fleet: Fleet, hosts: readonly HostReport[]): string {
   return `${state.good === latestRevision(record).revision ? 'healthy' : 'rolling'}${kept}`;
 }
 
-const WORKER_COLUMNS = [
-  { head: 'WORKER', text: ({ name }: HostedWorker) => name },
-  { head: 'HOST', text: ({ host }: HostedWorker) => host },
-  { head: 'PHASE', text: ({ phase }: HostedWorker) => phase },
-  { head: 'EXITS', text: ({ exits }: HostedWorker) => String(exits), align: 'right' as const },
-  { head: 'REASON', text: ({ reason = '' }: HostedWorker) => reason.split('\n')[0] ?? '' },
+const WORKER_COLUMNS: readonly Column<HostedWorker>[] = [
+  { head: 'WORKER', text: ({ name }) => name },
+  { head: 'HOST', text: ({ host }) => host },
+  { head: 'PHASE', text: ({ phase }) => phase },
+  { head: 'EXITS', text: ({ exits }) => String(exits), align: 'right' },
+  { head: 'REASON', text: ({ reason = '' }) => reason.split('\n')[0] ?? '' },
 ];
 
-const KEPT_COLUMNS = [
-  { head: 'KEPT RELEASE', text: ({ release }: KeptRelease) => release },
-  { head: 'REVISION', text: ({ revision }: KeptRelease) => String(revision), align: 'right' as const },
-  { head: 'PINNED TASKS', text: ({ tasks }: KeptRelease) => String(tasks), align: 'right' as const },
-  { head: 'WORKERS', text: ({ workers }: KeptRelease) => String(workers), align: 'right' as const },
-  { head: 'NOTE', text: ({ problem, workers }: KeptRelease) => problem ?? (workers === 0 ? 'waits for its turn' : '') },
+const KEPT_COLUMNS: readonly Column<KeptRelease>[] = [
+  { head: 'KEPT RELEASE', text: ({ release }) => release },
+  { head: 'REVISION', text: ({ revision }) => String(revision), align: 'right' },
+  { head: 'PINNED TASKS', text: ({ tasks }) => String(tasks), align: 'right' },
+  { head: 'WORKERS', text: ({ workers }) => String(workers), align: 'right' },
+  { head: 'NOTE', text: ({ problem, workers }) => problem ?? (workers === 0 ? 'waits for its turn' : '') },
 ];
 
 type Row = Readonly<Record<'revision' | 'mark' | 'at' | 'author' | 'comment', string>>;
 
-const REVISION_COLUMNS = [
-  { head: 'REVISION', text: ({ revision }: Row) => revision, align: 'right' as const },
-  { head: '', text: ({ mark }: Row) => mark },
-  { head: 'AT', text: ({ at }: Row) => at },
-  { head: 'BY', text: ({ author }: Row) => author },
-  { head: 'COMMENT', text: ({ comment }: Row) => comment },
+const REVISION_COLUMNS: readonly Column<Row>[] = [
+  { head: 'REVISION', text: ({ revision }) => revision, align: 'right' },
+  { head: '', text: ({ mark }) => mark },
+  { head: 'AT', text: ({ at }) => at },
+  { head: 'BY', text: ({ author }) => author },
+  { head: 'COMMENT', text: ({ comment }) => comment },
 ];

@@ -14,7 +14,7 @@ const CONSEQUENCES =
   'Tasks that need them fail with blob_missing. A durable task then cannot run its undos, which its error lists in undoFailed.';
 
 /** `reeve history accept-loss`. */
-export async function acceptLoss(context: Context): Promise<undefined> {
+export async function acceptLoss(context: Context): Promise<void> {
   const { root } = context.settings.place;
   const accepted = await withClient(withoutNamespace(context), (client) => acceptBlobLoss(client, root));
   if (accepted === undefined)
@@ -23,14 +23,14 @@ export async function acceptLoss(context: Context): Promise<undefined> {
 }
 
 /** `reeve history disable`. */
-export async function disable(context: Context, raw: { readonly forget?: true }): Promise<undefined> {
+export async function disable(context: Context, raw: { readonly forget?: true }): Promise<void> {
   const { root } = context.settings.place;
   const namespaces = await withClient(withoutNamespace(context), (client) => disableHistory(client, root, raw));
   await context.output.show({ namespaces }, () => 'Task history is disabled. Its database is unchanged.');
 }
 
 /** `reeve history forget-standby`. */
-export async function expectNoStandby(context: Context): Promise<undefined> {
+export async function expectNoStandby(context: Context): Promise<void> {
   const { root } = context.settings.place;
   const namespaces = await withClient(withoutNamespace(context), (client) => forgetStandby(client, root));
   await context.output.show({ namespaces }, () => 'No history standby is expected, until two processes run again.');

@@ -12,15 +12,13 @@ import { port, wholeNumber } from '@reeve/command/input/numbers';
 import { optionValue } from '@reeve/command/input/option-value';
 import { clientTls, readPem } from '@reeve/command/input/tls-files';
 import { instructions, toHealth } from '@reeve/command/processes/parent';
-import { withSettings } from '@reeve/command/settings';
 import type { DatabaseOptions } from '@reeve/history';
-import type { Command } from 'commander';
 import { readUrlFile } from '../../input/database-file.ts';
 import { createLogger } from '../../logger.ts';
 import { limitHeapGrowth } from '../../processes/limit-heap-growth.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawStart, startService, withStartTimeout } from '../../processes/start-service.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 
 interface RawHistory extends RawStart {
   readonly dataDir?: string;
@@ -65,7 +63,7 @@ const auditDuration = optionValue((text) => {
 const processCount = wholeNumber({ min: 1, max: PROCESSES_MAX });
 
 /** `reeve history`: the process, and the commands that manage it. */
-export function addHistory(program: Command, act: Act): void {
+export function addHistory(program: CliCommand): void {
   const command = program
     .command('history')
     .summary('Archive finished tasks to SQLite or PostgreSQL')
@@ -121,67 +119,52 @@ export function addHistory(program: Command, act: Act): void {
       '--session-timeout <duration>',
       'Heartbeat timeout before a standby takes over (default: 10s)',
       sessionDuration,
-    );
-  withSettings(withStartTimeout(command))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve history --data-dir /var/lib/reeve-history',
-        'reeve history --database postgres://db/reeve',
-        'reeve history status',
-      ),
     )
-    .action((raw: RawHistory, self: Command) => act(self, (context) => serveHistory(context, raw)));
-  addSubcommands(command, act);
+    .with(withStartTimeout)
+    .examples(
+      'reeve history --data-dir /var/lib/reeve-history',
+      'reeve history --database postgres://db/reeve',
+      'reeve history status',
+    )
+    .run(serveHistory);
+  addSubcommands(command);
 }
 
-function addSubcommands(command: Command, act: Act): void {
-  withSettings(command.command('status').description('Show the size, lag and gaps of task history')).action(
-    (_: unknown, self: Command) =>
-      act(self, async (context) => (await import('./history-status.ts')).showHistoryStatus(context)),
-  );
-  withSettings(
-    command
-      .command('verify')
-      .summary('Check that every large value has its data')
-      .description(
-        'Download the large values of all live and archived tasks of the namespace, and check their hashes. Exits with 1 if one is missing or corrupt.',
-      ),
-  ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-actions.ts')).verifyHistory(context)),
-  );
-  withSettings(
-    command
-      .command('accept-loss')
-      .summary('Give up lost large values, or a lost blob store')
-      .description(
-        'Give up the large values that the blob store lacks, in all namespaces. Tasks that wait for them fail with blob_missing, without running their undos. If no history process has a working store, the next one keeps its store, even an empty one.',
-      ),
-  ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-actions.ts')).acceptLoss(context)),
-  );
-  withSettings(
-    command
-      .command('forget-standby')
-      .summary('Stop expecting a standby')
-      .description('Stop reporting a missing history standby in all namespaces, after you have removed it on purpose.'),
-  ).action((_: unknown, self: Command) =>
-    act(self, async (context) => (await import('./history-actions.ts')).expectNoStandby(context)),
-  );
-  withSettings(
-    command
-      .command('disable')
-      .summary('Stop using task history')
-      .description(
-        'Stop using task history in all namespaces, so that retention does not wait for it. Keeps the database.',
-      )
-      .option(
-        '--forget',
-        'Also stop recording deletions for the database, and give up its blobs, because it will not be used again',
-      ),
-  ).action((raw: { readonly forget?: true }, self: Command) =>
-    act(self, async (context) => (await import('./history-actions.ts')).disable(context, raw)),
-  );
+function addSubcommands(command: CliCommand): void {
+  command
+    .command('status')
+    .description('Show the size, lag and gaps of task history')
+    .load(async () => (await import('./history-status.ts')).showHistoryStatus);
+  command
+    .command('verify')
+    .summary('Check that every large value has its data')
+    .description(
+      'Download the large values of all live and archived tasks of the namespace, and check their hashes. Exits with 1 if one is missing or corrupt.',
+    )
+    .load(async () => (await import('./history-actions.ts')).verifyHistory);
+  command
+    .command('accept-loss')
+    .summary('Give up lost large values, or a lost blob store')
+    .description(
+      'Give up the large values that the blob store lacks, in all namespaces. Tasks that wait for them fail with blob_missing, without running their undos. If no history process has a working store, the next one keeps its store, even an empty one.',
+    )
+    .load(async () => (await import('./history-actions.ts')).acceptLoss);
+  command
+    .command('forget-standby')
+    .summary('Stop expecting a standby')
+    .description('Stop reporting a missing history standby in all namespaces, after you have removed it on purpose.')
+    .load(async () => (await import('./history-actions.ts')).expectNoStandby);
+  command
+    .command('disable')
+    .summary('Stop using task history')
+    .description(
+      'Stop using task history in all namespaces, so that retention does not wait for it. Keeps the database.',
+    )
+    .option(
+      '--forget',
+      'Also stop recording deletions for the database, and give up its blobs, because it will not be used again',
+    )
+    .load(async () => (await import('./history-actions.ts')).disable);
 }
 
 async function serveHistory(context: Context, raw: RawHistory): Promise<ExitCode> {

@@ -8,17 +8,23 @@ import { Deployment, type DeploymentOptions } from '@reeve/hosts/deploy/deployme
 import { type RestoreRequest, restoreHosts } from '@reeve/hosts/deploy/restore-hosts';
 import { noteLocalBackups, noteOutdatedCopies, readOwnVersion, readServeChoices } from '@reeve/hosts/serve-choices';
 
-export type ClusterOptions = Omit<DeploymentOptions, 'version'>;
+const WAIT_MS = 5 * 60_000;
+const DRAIN_MS = 15 * 60_000;
+
+/** Parsed options of `reeve cluster`. */
+export interface RawCluster
+  extends Omit<DeploymentOptions, 'directory' | 'version' | 'wait' | 'drain'>,
+    Partial<Pick<DeploymentOptions, 'wait' | 'drain'>> {
+  readonly dryRun?: true;
+}
+
+type ClusterOptions = RawCluster & { readonly directory: string };
 
 /** `reeve cluster apply`. */
-export async function apply(
-  context: Context,
-  options: ClusterOptions,
-  { names, dryRun }: { readonly names: readonly string[]; readonly dryRun?: true },
-): Promise<void> {
+export async function apply(context: Context, options: ClusterOptions, names: readonly string[]): Promise<void> {
   const deployment = await open(context, options);
   if (options.upgrade) await noteOutdatedCopies(context.output, deployment.files);
-  await (dryRun ? previewHosts : applyHosts)(deployment, names);
+  await (options.dryRun ? previewHosts : applyHosts)(deployment, names);
 }
 
 /** `reeve cluster restart`. */
@@ -33,21 +39,30 @@ export async function change(context: Context, options: ClusterOptions, hostChan
 }
 
 /** `reeve cluster restore`. */
-export async function restore(context: Context, options: ClusterOptions, request: RestoreRequest): Promise<void> {
+export async function restore(
+  context: Context,
+  directory: string,
+  request: RawCluster & RestoreRequest,
+): Promise<void> {
+  const options = { ...request, directory };
   await restoreHosts(await open(context, options), request);
   if (request.hosts !== undefined) noteNewAddresses(context, options);
 }
 
 /** `reeve cluster adopt`. */
-export async function adopt(context: Context, options: ClusterOptions, raw: RawBackups): Promise<void> {
-  const files = await readClusterDirectory(options.directory);
-  const deployment = new Deployment(context, { ...options, version: await readOwnVersion() }, files);
+export async function adopt(context: Context, directory: string, raw: RawCluster & RawBackups): Promise<void> {
+  const files = await readClusterDirectory(directory);
+  const deployment = new Deployment(context, await withDefaults({ ...raw, directory }), files);
   await adoptHosts(deployment, await readServeChoices(raw));
   noteLocalBackups(context.output, raw);
 }
 
 async function open(context: Context, options: ClusterOptions): Promise<Deployment> {
-  return Deployment.open(context, { ...options, version: await readOwnVersion() });
+  return Deployment.open(context, await withDefaults(options));
+}
+
+async function withDefaults(options: ClusterOptions): Promise<DeploymentOptions> {
+  return { wait: WAIT_MS, drain: DRAIN_MS, ...options, version: await readOwnVersion() };
 }
 
 function noteNewAddresses({ output }: Context, { directory }: ClusterOptions): void {

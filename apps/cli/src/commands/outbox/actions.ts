@@ -1,9 +1,10 @@
-import { CliError, quote, usageError } from '@reeve/command/cli-error';
+import { notFound, quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { ExitCode } from '@reeve/command/exit-codes';
 import { outboxName } from '@reeve/command/input/names';
 import { clientTls } from '@reeve/command/input/tls-files';
 import { ago, count } from '@reeve/command/output/format';
+import type { Column } from '@reeve/command/output/table';
 import { renderTable } from '@reeve/command/output/table';
 import { forgetOutbox, openTable, runOutbox, type SqlTable } from '@reeve/relay';
 import { Layout } from '@reeve/tasks';
@@ -38,12 +39,12 @@ export async function run(context: Context, name: string, raw: RawRun): Promise<
 export async function list({ output }: Context, raw: RawList): Promise<undefined> {
   const found = await withTable(raw, (table) => table.list(raw.state, raw.limit + 1));
   const rows = found.slice(0, raw.limit);
-  const columns = [
-    { head: 'ID', text: ({ id }: ListedRow) => id },
-    { head: 'AGE', text: ({ ageMs }: ListedRow) => ago(0, ageMs) },
+  const columns: readonly Column<ListedRow>[] = [
+    { head: 'ID', text: ({ id }) => id },
+    { head: 'AGE', text: ({ ageMs }) => ago(0, ageMs) },
     raw.state === 'ready'
-      ? { head: 'REQUEST', text: ({ request }: ListedRow) => request }
-      : { head: 'REASON', text: ({ error, state }: ListedRow) => error ?? `unknown state ${quote(state)}` },
+      ? { head: 'REQUEST', text: ({ request }) => request }
+      : { head: 'REASON', text: ({ error, state }) => error ?? `unknown state ${quote(state)}` },
   ];
   if (output.format === 'json') for (const row of rows) await output.json(row);
   else await output.line(rows.length === 0 ? `No ${raw.state} rows.` : renderTable(columns, rows, output));
@@ -55,22 +56,20 @@ export async function changeRows(
   { output }: Context,
   { action, ids }: { readonly action: 'retry' | 'discard'; readonly ids: readonly string[] },
   raw: RawSelection,
-): Promise<undefined> {
+): Promise<void> {
   if (ids.length > 0 === (raw.all === true)) throw usageError('Give either the ids of rows or --all');
   const changed = await withTable(raw, (table) => table[action](raw.all ? 'all' : ids));
   const verb = action === 'retry' ? 'The relay will retry' : 'Discarded';
   await output.show({ ids: changed }, () => `${verb} ${count(changed.length, 'row')}.`);
   const missing = ids.filter((id) => !changed.includes(id));
-  if (missing.length === 0) return undefined;
-  const facts = {
-    code: 'not_found',
-    exitCode: EXIT_CODES.notFound,
-    advice: '"reeve outbox list" shows the invalid rows.',
-  } as const;
-  throw new CliError(facts, `No invalid row has the id ${quote(missing.join(', '))}`);
+  if (missing.length === 0) return;
+  throw notFound(
+    `No invalid row has the id ${quote(missing.join(', '))}`,
+    '"reeve outbox list" shows the invalid rows.',
+  );
 }
 
-export async function forget(context: Context, name: string, raw: RawForget): Promise<undefined> {
+export async function forget(context: Context, name: string, raw: RawForget): Promise<void> {
   outboxName(name);
   const layout = new Layout(context.settings.root);
   const work = (table?: SqlTable) =>
@@ -82,7 +81,6 @@ export async function forget(context: Context, name: string, raw: RawForget): Pr
     () => `Forgot outbox ${name}${result.released ? ', and released its table' : ''}.`,
   );
   if (!hasDatabase) context.output.note('To use its table again, repeat this command with --database.');
-  return undefined;
 }
 
 function toTable({ database, databaseFile, table }: RawTable) {

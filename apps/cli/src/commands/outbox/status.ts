@@ -1,24 +1,18 @@
 import { withoutPasswords } from '@reeve/base';
-import { CliError, quote } from '@reeve/command/cli-error';
+import { notFound, quote } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { ago, withThousands } from '@reeve/command/output/format';
 import { renderTable } from '@reeve/command/output/table';
 import { listOutboxes, type OutboxStatus } from '@reeve/operations/query/outboxes';
 import { getSession } from '@reeve/sdk/following';
 import { findCurrentReport, type OutboxReport } from '@reeve/tasks';
 
-export async function showOutboxes(context: Context, name: string | undefined): Promise<undefined> {
+export async function showOutboxes(context: Context, name: string | undefined): Promise<void> {
   const { output, signal } = context;
   const all = await withReeve(context, (reeve) => listOutboxes(getSession(reeve), { signal }));
   const outboxes = all.filter((outbox) => outbox.name === (name ?? outbox.name));
   if (name !== undefined && outboxes.length === 0) {
-    const facts = {
-      code: 'not_found',
-      exitCode: EXIT_CODES.notFound,
-      advice: 'Its first relay creates an outbox.',
-    } as const;
-    throw new CliError(facts, `Outbox ${quote(withoutPasswords(name))} does not exist`);
+    throw notFound(`Outbox ${quote(withoutPasswords(name))} does not exist`, 'Its first relay creates an outbox.');
   }
   const problems = outboxes.flatMap((outbox) => outbox.problems).map(({ message, advice }) => `${message}\n${advice}`);
   if (output.format === 'json') for (const outbox of outboxes) await output.json(outbox);
@@ -26,7 +20,6 @@ export async function showOutboxes(context: Context, name: string | undefined): 
     await output.line(
       outboxes.length === 0 ? 'No outboxes.' : [renderTable(COLUMNS, outboxes, output), ...problems].join('\n\n'),
     );
-  return undefined;
 }
 
 const ifCurrent = (format: (report: OutboxReport) => string) => (outbox: OutboxStatus) => {

@@ -1,12 +1,21 @@
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { HandlerSummary } from '@reeve/sdk/following';
+import {
+  getSession,
+  handlersOf,
+  readFailureRates,
+  readHandlerPauses,
+  readRateLimits,
+  setSetting,
+} from '@reeve/sdk/following';
 import { FAILURE_PERCENT_DEFAULT, toFailureRateKey } from '@reeve/tasks';
 import { pausedFor, pauseEach, type RawPause, withEach } from './pause-actions.ts';
-import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
+import { formatUpdate, RATE_COLUMN, type RateFields, toRateFields, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';
 
 export interface RawHandlerSettings extends RawRate {
@@ -15,20 +24,11 @@ export interface RawHandlerSettings extends RawRate {
 
 type Handler = HandlerSummary & RateFields & { readonly maxFailurePercent?: number };
 
-export async function listHandlers(context: Context): Promise<ExitCode> {
+export async function listHandlers(context: Context): Promise<void> {
   const { output } = context;
   const handlers = await readHandlers(context);
-  if (output.format === 'json') for (const handler of handlers) await output.json(handler);
-  else if (handlers.length > 0)
-    await output.line(
-      renderTable<Handler>(
-        [...COLUMNS.slice(0, -1), ...rateColumns(handlers), ...failureColumns(handlers), ...COLUMNS.slice(-1)],
-        handlers,
-        output,
-      ),
-    );
-  else output.note('No handlers are loaded. Start a worker with "reeve worker --handlers FILE".');
-  return EXIT_CODES.ok;
+  await showTable(output, COLUMNS, handlers);
+  if (handlers.length === 0) output.note('No handlers are loaded. Start a worker with "reeve worker --handlers FILE".');
 }
 
 /** `reeve handlers pause`. */
@@ -50,7 +50,6 @@ export async function setHandlers(
 ): Promise<ExitCode> {
   const hasRate = (raw.rate ?? raw.burst) !== undefined;
   if (!hasRate && percent === undefined) throw usageError('No setting was specified', 'Example: --rate 5/s.');
-  const { setSetting } = await import('@reeve/sdk/following');
   const done = await withEach(context, names, async (client, layout, handler) => {
     const target = { kind: 'handler', name: handler } as const;
     const rate = hasRate ? await updateRate(context, { ...raw, client, layout, target }) : undefined;
@@ -78,9 +77,6 @@ export async function warnUnlessLoaded(context: Context, names: readonly string[
 
 async function readHandlers(context: Context): Promise<readonly Handler[]> {
   const { signal } = context;
-  const { handlersOf, readFailureRates, readHandlerPauses, readRateLimits, getSession } = await import(
-    '@reeve/sdk/following'
-  );
   return withReeve(context, async (reeve) => {
     const { connection, layout } = getSession(reeve);
     const [workers, pauses, rates, failureRates] = await Promise.all([
@@ -101,13 +97,14 @@ async function readHandlers(context: Context): Promise<readonly Handler[]> {
   });
 }
 
-const COLUMNS = [
-  { head: 'HANDLER', text: ({ handler }: HandlerSummary) => handler },
-  { head: 'WORKERS', text: ({ workers }: HandlerSummary) => String(workers), align: 'right' as const },
-  { head: 'PAUSED', text: ({ paused }: HandlerSummary) => (paused === undefined ? '' : pausedFor(paused)) },
+const COLUMNS: readonly Column<Handler>[] = [
+  { head: 'HANDLER', text: ({ handler }) => handler },
+  { head: 'WORKERS', text: ({ workers }) => String(workers), align: 'right' },
+  RATE_COLUMN,
+  {
+    head: 'MAX FAILURE RATE',
+    text: ({ maxFailurePercent: percent }) => (percent ? `${percent}%` : ''),
+    isOptional: true,
+  },
+  { head: 'PAUSED', text: ({ paused }) => (paused === undefined ? '' : pausedFor(paused)) },
 ];
-
-function failureColumns(handlers: readonly Handler[]) {
-  const text = ({ maxFailurePercent }: Handler) => (maxFailurePercent === undefined ? '' : `${maxFailurePercent}%`);
-  return handlers.some(text) ? [{ head: 'MAX FAILURE RATE', text }] : [];
-}

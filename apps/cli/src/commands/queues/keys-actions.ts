@@ -1,14 +1,15 @@
 import { formatDuration } from '@reeve/base';
 import { quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import { listLimitedKeys, releaseKey } from '@reeve/operations/limits/limited-keys';
 import { checkRateTarget, getSession, limitKeys } from '@reeve/sdk/following';
 import { LIMIT_NAME_ADVICE, toLimitSetting } from '@reeve/tasks';
 import { withEach } from './pause-actions.ts';
-import { formatUpdate, type RateFields, rateColumns, toRateFields, updateRate } from './rate-actions.ts';
+import { formatUpdate, RATE_COLUMN, type RateFields, toRateFields, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';
 
 /** Parsed options of `reeve keys set`. */
@@ -22,7 +23,7 @@ interface Key extends RateFields {
   readonly heldUntil: number | undefined;
 }
 
-export async function listKeys(context: Context): Promise<ExitCode> {
+export async function listKeys(context: Context): Promise<void> {
   const { output, signal } = context;
   const found = await withReeve(context, (reeve) => {
     const { connection, layout } = getSession(reeve);
@@ -30,19 +31,17 @@ export async function listKeys(context: Context): Promise<ExitCode> {
   });
   const now = Date.now();
   const keys = found.map(({ key, limit, rate, heldUntil }): Key => ({ key, limit, ...toRateFields(rate), heldUntil }));
-  const columns = [
-    { head: 'KEY', text: ({ key }: Key) => key },
-    { head: 'LIMIT', text: ({ limit }: Key) => String(limit ?? ''), align: 'right' as const },
-    ...rateColumns(keys),
+  const columns: readonly Column<Key>[] = [
+    { head: 'KEY', text: ({ key }) => key },
+    { head: 'LIMIT', text: ({ limit }) => String(limit ?? ''), align: 'right' },
+    RATE_COLUMN,
     {
       head: 'HELD',
-      text: ({ heldUntil }: Key) => (heldUntil === undefined ? '' : `for ${formatDuration(heldUntil - now)}`),
+      text: ({ heldUntil }) => (heldUntil === undefined ? '' : `for ${formatDuration(heldUntil - now)}`),
     },
   ];
-  if (output.format === 'json') for (const key of keys) await output.json(key);
-  else if (keys.length > 0) await output.line(renderTable<Key>(columns, keys, output));
-  else output.note('No key has a limit. Set one with "reeve keys set FAMILY --rate 10/s".');
-  return EXIT_CODES.ok;
+  await showTable(output, columns, keys);
+  if (keys.length === 0) output.note('No key has a limit. Set one with "reeve keys set FAMILY --rate 10/s".');
 }
 
 export async function setKeys(

@@ -4,7 +4,9 @@ import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { ago } from '@reeve/command/output/format';
 import type { Pausable } from '@reeve/sdk/following';
-import type { Layout, QueuePause } from '@reeve/tasks';
+import { pauseTasks, resumeTasks } from '@reeve/sdk/following';
+import type { QueuePause } from '@reeve/tasks';
+import { Layout } from '@reeve/tasks';
 
 /** Parsed options of `reeve queues pause` and `reeve handlers pause`. */
 export interface RawPause {
@@ -13,7 +15,6 @@ export interface RawPause {
 
 /** Pauses each queue or handler. */
 export async function pauseEach(context: Context, all: readonly Pausable[], { reason }: RawPause): Promise<ExitCode> {
-  const { pauseTasks } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, all, async (client, layout, of) => {
     const paused = await pauseTasks(client, layout, { of, by: localIdentity(), reason, signal });
@@ -23,7 +24,6 @@ export async function pauseEach(context: Context, all: readonly Pausable[], { re
 
 /** Resumes each queue or handler. */
 export async function resumeEach(context: Context, all: readonly Pausable[]): Promise<ExitCode> {
-  const { resumeTasks } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, all, async (client, layout, of) => {
     const done = await resumeTasks(client, layout, { of, by: localIdentity(), signal });
@@ -41,7 +41,6 @@ type Change<T> = (client: Client, layout: Layout, one: T) => Promise<void>;
 
 /** Applies a change to each item in turn, in one session. */
 export async function withEach<T>(context: Context, all: readonly T[], change: Change<T>): Promise<ExitCode> {
-  const { Layout } = await import('@reeve/tasks');
   const layout = new Layout(context.settings.root);
   await withClient(context, async (client) => {
     for (const one of all) await change(client, layout, one);

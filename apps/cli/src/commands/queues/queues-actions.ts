@@ -1,15 +1,20 @@
 import { formatDuration } from '@reeve/base';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { withThousands } from '@reeve/command/output/format';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { QueueReport } from '@reeve/sdk';
+import { updateQueue } from '@reeve/sdk/following';
 import type { QueuePause } from '@reeve/tasks';
 import { pausedFor, withEach } from './pause-actions.ts';
-import { formatUpdate, rateColumns, updateRate } from './rate-actions.ts';
+import { formatUpdate, RATE_COLUMN, updateRate } from './rate-actions.ts';
 import type { RawRate } from './rate-options.ts';
+
+/** The counts that `--all` adds. */
+const STATES = ['delayed', 'retrying', 'sleeping', 'succeeded', 'failed'] as const;
 
 /** Parsed options of `reeve queues set`. */
 export interface RawSet extends RawRate {
@@ -22,31 +27,15 @@ interface Queue extends Omit<QueueReport, 'paused' | 'pause'> {
   readonly paused?: QueuePause;
 }
 
-export async function listQueues(context: Context, { all }: { readonly all?: true }): Promise<ExitCode> {
+export async function listQueues(context: Context, { all }: { readonly all?: true }): Promise<void> {
   const { output, signal } = context;
   const reports = await withReeve(context, (reeve) => reeve.queues.list({ signal }));
   const queues = reports
     .filter((queue) => all === true || isInUse(queue))
     .map(({ paused: _, pause, ...queue }): Queue => ({ ...queue, ...(pause && { paused: pause }) }));
-  if (output.format === 'json') for (const queue of queues) await output.json(queue);
-  else if (queues.length > 0)
-    await output.line(
-      renderTable<Queue>(
-        [
-          ...COLUMNS.slice(0, 3),
-          ...(all ? STATE_COLUMNS : []),
-          ...COLUMNS.slice(3, -2),
-          ...rateColumns(queues),
-          ...backlogColumns(queues),
-          ...COLUMNS.slice(-2),
-        ],
-        queues,
-        output,
-      ),
-    );
-  else output.note('No waiting or running tasks.');
+  await showTable(output, buildColumns(all ? STATES : []), queues);
+  if (queues.length === 0) output.note('No waiting or running tasks.');
   if (queues[0]?.counts === 'estimated') output.note('These counts are estimates: no primary master provided any.');
-  return EXIT_CODES.ok;
 }
 
 function isInUse({ waiting, running, pause, limit, lateMs, maxBacklog, rate }: QueueReport): boolean {
@@ -61,7 +50,6 @@ export async function setQueues(
   if ((limit ?? late ?? maxBacklog ?? raw.rate ?? raw.burst) === undefined)
     throw usageError('No setting was specified', 'Pass --limit, --rate, --max-backlog or --late.');
   if (late === 0) throw usageError('--late must be greater than 0', 'Example: --late 30s.');
-  const { updateQueue } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, names, async (client, layout, queue) => {
     const change = { queue, by: localIdentity(), signal };
@@ -76,30 +64,16 @@ export async function setQueues(
   });
 }
 
-const COLUMNS = [
-  { head: 'QUEUE', text: ({ queue }: Queue) => queue },
-  { head: 'WAITING', text: ({ waiting }: Queue) => withThousands(waiting), align: 'right' as const },
-  { head: 'RUNNING', text: ({ running }: Queue) => withThousands(running), align: 'right' as const },
-  {
-    head: 'LIMIT',
-    text: ({ limit }: Queue) => (limit === undefined ? '' : withThousands(limit)),
-    align: 'right' as const,
-  },
-  { head: 'LATENCY ALERT', text: ({ lateMs }: Queue) => (lateMs === undefined ? '' : formatDuration(lateMs)) },
-  { head: 'PAUSED', text: pauseText },
-];
-
-const STATE_COLUMNS = (['delayed', 'retrying', 'sleeping', 'succeeded', 'failed'] as const).map((state) => ({
-  head: state.toUpperCase(),
-  text: (queue: Queue) => withThousands(queue[state]),
-  align: 'right' as const,
-}));
-
-function backlogColumns(queues: readonly Queue[]) {
-  const text = ({ maxBacklog }: Queue) => (maxBacklog === undefined ? '' : withThousands(maxBacklog));
-  return queues.some((queue) => text(queue) !== '') ? [{ head: 'MAX BACKLOG', text, align: 'right' as const }] : [];
-}
-
-function pauseText({ paused }: Queue): string {
-  return paused === undefined ? '' : pausedFor(paused);
+function buildColumns(states: readonly (typeof STATES)[number][]): readonly Column<Queue>[] {
+  const format = (number: number | undefined) => (number === undefined ? '' : withThousands(number));
+  return [
+    { head: 'QUEUE', text: ({ queue }) => queue },
+    ...(['waiting', 'running', ...states, 'limit'] as const).map(
+      (name): Column<Queue> => ({ head: name.toUpperCase(), text: (queue) => format(queue[name]), align: 'right' }),
+    ),
+    RATE_COLUMN,
+    { head: 'MAX BACKLOG', text: ({ maxBacklog }) => format(maxBacklog), align: 'right', isOptional: true },
+    { head: 'LATENCY ALERT', text: ({ lateMs }) => (lateMs === undefined ? '' : formatDuration(lateMs)) },
+    { head: 'PAUSED', text: ({ paused }) => (paused === undefined ? '' : pausedFor(paused)) },
+  ];
 }

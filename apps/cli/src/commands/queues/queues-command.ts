@@ -1,59 +1,53 @@
 import { duration } from '@reeve/command/input/duration';
 import { queueName } from '@reeve/command/input/names';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import { repeatable } from '@reeve/command/input/option-value';
+import type { CliCommand } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
-import type { RawSet } from './queues-actions.ts';
 import { concurrencyLimit, orNone, withRateOptions } from './rate-options.ts';
 
 /** `reeve queues`: task queues. `reeve queue` is the recipe for raw items. */
-export function addTaskQueues(program: Command, act: Act): void {
+export function addTaskQueues(program: CliCommand): void {
   const queues = program
     .command('queues')
     .summary('List, pause and limit task queues')
     .description('Manage task queues. For queues of raw items, see "reeve queue".');
-  withSettings(
-    queues
-      .command('list')
-      .description('List queues that have unfinished tasks or custom settings.')
-      .option('-a, --all', 'Show more states, and include queues that have only finished tasks'),
-  )
-    .addHelpText('after', examples('reeve queues list'))
-    .action((raw: { readonly all?: true }, self: Command) =>
-      act(self, async (context) => (await import('./queues-actions.ts')).listQueues(context, raw)),
-    );
-  const pause = queues
+  queues
+    .command('list')
+    .description('List queues that have unfinished tasks or custom settings.')
+    .option('-a, --all', 'Show more states, and include queues that have only finished tasks')
+    .examples('reeve queues list')
+    .load(async () => (await import('./queues-actions.ts')).listQueues);
+  queues
     .command('pause')
     .description(
       'Stop assigning tasks from these queues. Running tasks continue, and new tasks can still be submitted.',
     )
-    .argument('<queues...>', 'Queue names', addQueue)
-    .option('-m, --reason <text>', 'Reason to record with the change');
-  withSettings(pause)
-    .addHelpText('after', examples("reeve queues pause images -m 'disk full'"))
-    .action((names: readonly string[], raw: RawPause, self: Command) =>
-      act(self, async (context) => (await import('./pause-actions.ts')).pauseEach(context, toPauseTargets(names), raw)),
+    .argument('<queues...>', 'Queue names', repeatable(queueName))
+    .option('-m, --reason <text>', 'Reason to record with the change')
+    .examples("reeve queues pause images -m 'disk full'")
+    .run(async (context, names: readonly string[], raw: RawPause) =>
+      (await import('./pause-actions.ts')).pauseEach(context, toPauseTargets(names), raw),
     );
-  withSettings(
-    queues.command('resume').description('Resume paused queues.').argument('<queues...>', 'Queue names', addQueue),
-  )
-    .addHelpText('after', examples('reeve queues resume images'))
-    .action((names: readonly string[], _raw, self: Command) =>
-      act(self, async (context) => (await import('./pause-actions.ts')).resumeEach(context, toPauseTargets(names))),
+  queues
+    .command('resume')
+    .description('Resume paused queues.')
+    .argument('<queues...>', 'Queue names', repeatable(queueName))
+    .examples('reeve queues resume images')
+    .run(async (context, names: readonly string[]) =>
+      (await import('./pause-actions.ts')).resumeEach(context, toPauseTargets(names)),
     );
-  addSet(queues, act);
+  addSet(queues);
 }
 
-function addSet(queues: Command, act: Act): void {
-  const set = queues
+function addSet(queues: CliCommand): void {
+  queues
     .command('set')
     .summary('Set the limits and the latency threshold')
     .description(
       'Set the concurrency limit, the rate limit, the maximum backlog and the latency alert threshold of queues.',
     )
-    .argument('<queues...>', 'Queue names', addQueue)
+    .argument('<queues...>', 'Queue names', repeatable(queueName))
     .option('--limit <number>', 'Maximum number of concurrent tasks; "none" removes the limit', concurrencyLimit)
     .option(
       '--max-backlog <number>',
@@ -64,26 +58,17 @@ function addSet(queues: Command, act: Act): void {
       '--late <duration>',
       'Report a problem when the oldest task has waited this long; "none" restores the default of 5m',
       orNone(duration),
-    );
-  withSettings(withRateOptions(set))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve queues set images --limit 10 --late 30s',
-        'reeve queues set mail --rate 10/s --burst 1',
-        'reeve queues set images --late none',
-        'reeve queues set imports --max-backlog 50000',
-      ),
     )
-    .action((names: readonly string[], raw: RawSet, self: Command) =>
-      act(self, async (context) => (await import('./queues-actions.ts')).setQueues(context, names, raw)),
-    );
+    .with(withRateOptions)
+    .examples(
+      'reeve queues set images --limit 10 --late 30s',
+      'reeve queues set mail --rate 10/s --burst 1',
+      'reeve queues set images --late none',
+      'reeve queues set imports --max-backlog 50000',
+    )
+    .load(async () => (await import('./queues-actions.ts')).setQueues);
 }
 
 function toPauseTargets(names: readonly string[]) {
   return names.map((queue) => ({ queue }));
-}
-
-function addQueue(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, queueName(text)];
 }

@@ -2,6 +2,7 @@ import type { Coordination } from '@reeve/client';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { localIdentity } from '@reeve/command/input/local-identity';
+import type { Column } from '@reeve/command/output/table';
 import { readRateLimits, removeRateLimit, setRateLimit } from '@reeve/sdk/following';
 import { formatRate, type Layout, type Rate, type RateTarget } from '@reeve/tasks';
 import type { RawRate } from './rate-options.ts';
@@ -50,12 +51,7 @@ export function formatUpdate(name: string, fields: RateFields): string {
   return `${name}  updated${fields.rate === undefined ? '' : `: ${formatRateFields(fields)}`}`;
 }
 
-/** Returns a table's column of rate limits, or none if no row has one. */
-export function rateColumns(
-  rows: readonly RateFields[],
-): readonly { head: string; text: (row: RateFields) => string }[] {
-  return rows.some(({ rate }) => rate !== undefined) ? [{ head: 'RATE', text: formatRateFields }] : [];
-}
+export const RATE_COLUMN: Column<RateFields> = { head: 'RATE', text: formatRateFields, isOptional: true };
 
 function formatRateFields({ rate, burst }: RateFields): string {
   return rate === undefined ? '' : `${rate}, burst ${burst}`;

@@ -1,11 +1,12 @@
 import { codeOf } from '@reeve/base';
-import { CliError } from '@reeve/command/cli-error';
-import { type Context, withClient } from '@reeve/command/context';
+import type { Client } from '@reeve/client';
+import { CliError, usageError } from '@reeve/command/cli-error';
+import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import type { DoubleBarrier } from '@reeve/recipes';
+import { DoubleBarrier } from '@reeve/recipes';
 import { servicePath } from '../../input/service-name.ts';
 import { runGated } from '../../processes/gated-command.ts';
-import { untilStopped } from '../../processes/until-stopped.ts';
+import { withClientUntilStopped } from '../../processes/until-stopped.ts';
 import type { RawLockOptions } from './lock-options.ts';
 import { gracePeriodMs, toSessionOptions } from './run-locked.ts';
 
@@ -17,40 +18,26 @@ export interface RawEnter extends Pick<RawLockOptions, 'timeout' | 'sessionTimeo
 interface EnterLine {
   readonly name: string;
   readonly raw: RawEnter;
-  readonly line: readonly string[] | undefined;
 }
 
-export async function enterBarrier(context: Context, enter: EnterLine): Promise<ExitCode> {
-  const { name, raw } = enter;
+export async function enterBarrier(context: Context, name: string, raw: RawEnter): Promise<ExitCode> {
+  if (context.line?.length === 0) throw usageError('Missing command after "--"');
   const path = servicePath(context.settings.root, 'barriers', name);
-  const { DoubleBarrier } = await import('@reeve/recipes');
-  return untilStopped(context, (started) =>
-    withClient(
-      context,
-      async (client) => {
-        started();
-        const barrier = new DoubleBarrier(client, { path, members: raw.members });
-        try {
-          return await runInside(context, barrier, enter);
-        } finally {
-          await barrier.stop();
-        }
-      },
-      toSessionOptions(raw),
-    ),
-  );
+  const work = async (client: Client) => {
+    const barrier = new DoubleBarrier(client, { path, members: raw.members });
+    return runInside(context, barrier, { name, raw }).finally(() => barrier.stop());
+  };
+  return withClientUntilStopped(context, work, toSessionOptions(raw));
 }
 
-async function runInside(context: Context, barrier: DoubleBarrier, enter: EnterLine): Promise<ExitCode> {
-  const { name, raw, line } = enter;
-  const { stop } = context;
+async function runInside(context: Context, barrier: DoubleBarrier, { name, raw }: EnterLine): Promise<ExitCode> {
+  const { stop, line } = context;
   try {
     await barrier.enter({ signal: stop, timeoutMs: raw.timeout });
   } catch (error) {
     if (stop.aborted) return EXIT_CODES.interrupted;
     if (codeOf(error) !== 'deadline_exceeded') throw error;
-    const facts = { code: 'not_obtained', exitCode: EXIT_CODES.timedOut } as const;
-    throw new CliError(facts, `Timed out waiting for ${raw.members} members at barrier "${name}"`);
+    throw new CliError({ code: 'not_obtained' }, `Timed out waiting for ${raw.members} members at barrier "${name}"`);
   }
   if (line === undefined) return EXIT_CODES.ok;
   const graceMs = gracePeriodMs(raw);

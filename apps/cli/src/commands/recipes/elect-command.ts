@@ -2,26 +2,18 @@ import type { Client } from '@reeve/client';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { nameArgument } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
 import { servicePath } from '../../input/service-name.ts';
 import { showParticipants } from '../../output/participants.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { commandLine, type RawLockOptions, withSessionOptions } from './lock-options.ts';
 
 interface RawElect extends RawLockOptions {
   readonly who?: true;
 }
 
-const help = examples(
-  'reeve elect scheduler -- ./scheduler         # run on several machines; one is active',
-  'reeve elect --who scheduler',
-);
-
-/** `reeve elect`. `line` holds the arguments after "--". */
-export function addElect(program: Command, act: Act, line: readonly string[] | undefined): void {
-  const elect = program
+/** `reeve elect`. */
+export function addElect(program: CliCommand): void {
+  program
     .command('elect')
     .summary('Run a command as the elected leader')
     .description(
@@ -30,19 +22,18 @@ export function addElect(program: Command, act: Act, line: readonly string[] | u
         'REEVE_FENCE holds a fencing token that increases with each leader.',
     )
     .usage('[options] NAME -- COMMAND [ARG…]')
-    .addArgument(nameArgument('elections', '<name>', 'Election name'))
-    .option('--who', 'List the leader and the other candidates');
-  withSettings(withSessionOptions(elect))
-    .addHelpText('after', help)
-    .action((name: string, raw: RawElect, self: Command) =>
-      act(self, (context) => runElect(context, { name, raw, line })),
-    );
+    .nameArgument('elections', '<name>', 'Election name')
+    .option('--who', 'List the leader and the other candidates')
+    .with(withSessionOptions)
+    .examples(
+      'reeve elect scheduler -- ./scheduler         # run on several machines; one is active',
+      'reeve elect --who scheduler',
+    )
+    .run(runElect);
 }
 
-async function runElect(
-  context: Context,
-  { name, raw, line }: { readonly name: string; readonly raw: RawElect; readonly line: readonly string[] | undefined },
-): Promise<ExitCode> {
+async function runElect(context: Context, name: string, raw: RawElect): Promise<ExitCode> {
+  const { line } = context;
   const path = servicePath(context.settings.root, 'elections', name);
   if (raw.who === true) {
     if (line !== undefined) throw usageError('--who cannot be combined with a command');

@@ -2,13 +2,10 @@ import type { Client } from '@reeve/client';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { nameArgument } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
 import type { Lock, Participant } from '@reeve/recipes';
-import type { Command } from 'commander';
 import { servicePath } from '../../input/service-name.ts';
 import { showParticipants } from '../../output/participants.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions } from './lock-options.ts';
 
 interface RawLock extends RawLockOptions {
@@ -17,17 +14,9 @@ interface RawLock extends RawLockOptions {
   readonly revoke?: true;
 }
 
-const help = examples(
-  'reeve lock nightly-backup -- ./backup.sh',
-  'reeve lock --try report -- ./report.sh        # from cron on several machines; one runs it',
-  'reeve lock --timeout 30s deploy -- ./deploy.sh',
-  'reeve lock --shared catalogue -- ./read.sh    # read lock: many holders, no writer',
-  'reeve lock --who deploy',
-);
-
-/** `reeve lock`. `line` holds the arguments after "--". */
-export function addLock(program: Command, act: Act, line: readonly string[] | undefined): void {
-  const lock = program
+/** `reeve lock`. */
+export function addLock(program: CliCommand): void {
+  program
     .command('lock')
     .summary('Run a command while holding a distributed lock')
     .description(
@@ -36,24 +25,23 @@ export function addLock(program: Command, act: Act, line: readonly string[] | un
         'exit with 6.',
     )
     .usage('[options] NAME -- COMMAND [ARG…]')
-    .addArgument(nameArgument('locks', '<name>', 'Lock name'))
+    .nameArgument('locks', '<name>', 'Lock name')
     .option('--shared', 'Acquire a shared (read) lock')
     .option('--who', 'List the holders and waiters')
-    .option('--revoke', 'Ask the holders to release the lock');
-  withSettings(withSessionOptions(withWaitOptions(lock)))
-    .addHelpText('after', help)
-    .action((name: string, raw: RawLock, self: Command) =>
-      act(self, (context) => runLock(context, { name, raw, line })),
-    );
+    .option('--revoke', 'Ask the holders to release the lock')
+    .with(withWaitOptions, withSessionOptions)
+    .examples(
+      'reeve lock nightly-backup -- ./backup.sh',
+      'reeve lock --try report -- ./report.sh        # from cron on several machines; one runs it',
+      'reeve lock --timeout 30s deploy -- ./deploy.sh',
+      'reeve lock --shared catalogue -- ./read.sh    # read lock: many holders, no writer',
+      'reeve lock --who deploy',
+    )
+    .run(runLock);
 }
 
-interface LockLine {
-  readonly name: string;
-  readonly raw: RawLock;
-  readonly line: readonly string[] | undefined;
-}
-
-async function runLock(context: Context, { name, raw, line }: LockLine): Promise<ExitCode> {
+async function runLock(context: Context, name: string, raw: RawLock): Promise<ExitCode> {
+  const { line } = context;
   const path = servicePath(context.settings.root, 'locks', name);
   const { Mutex, ReadWriteLock } = await import('@reeve/recipes');
   if (line !== undefined && (raw.who === true || raw.revoke === true))

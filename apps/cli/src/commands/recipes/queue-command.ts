@@ -1,19 +1,14 @@
 import { duration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameArgument } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { withSessionOptions } from './lock-options.ts';
-import type { RawQueueLs } from './queue-inspect.ts';
 import type { RawPut } from './queue-put.ts';
-import type { RawTake } from './queue-take.ts';
 
 const priority = wholeNumber({ min: 0, max: 999 });
 const count = wholeNumber({ min: 1, max: 1_000_000 });
 
-/** `reeve queue`: the queue recipe for raw items. `line` holds the arguments after "--". */
-export function addQueue(program: Command, act: Act, line?: readonly string[]): void {
+/** `reeve queue`: the queue recipe for raw items. */
+export function addQueue(program: CliCommand): void {
   const queue = program
     .command('queue')
     .summary('Enqueue and dequeue raw items')
@@ -21,44 +16,53 @@ export function addQueue(program: Command, act: Act, line?: readonly string[]): 
       'Use a distributed queue of raw items. Each item goes to one consumer and is requeued if that consumer ' +
         'fails. For task queues, see "reeve queues".',
     );
-  addPut(queue, act);
-  addTake(queue, act, line);
-  addLs(queue, act);
-  addStats(queue, act);
+  addPut(queue);
+  addTake(queue);
+  queue
+    .command('ls')
+    .summary('List queues or the items in a queue')
+    .description('List all queues, or the items in one queue in delivery order.')
+    .nameArgument('queues', '[name]', 'Queue name')
+    .option('--limit <count>', 'Maximum number of items to list (default: 100)', count)
+    .examples('reeve queue ls', 'reeve queue ls mails', 'reeve queue ls --json mails')
+    .load(async () => (await import('./queue-inspect.ts')).listQueue);
+  queue
+    .command('stats')
+    .summary('Show queue statistics')
+    .description('Show the item counts of a queue and the number of waiting clients.')
+    .nameArgument('queues', '<name>', 'Queue name')
+    .examples('reeve queue stats mails', 'reeve queue stats --json mails')
+    .load(async () => (await import('./queue-inspect.ts')).showQueueStats);
 }
 
-function addPut(queue: Command, act: Act): void {
-  const put = queue
+function addPut(queue: CliCommand): void {
+  queue
     .command('put')
     .summary('Enqueue items')
     .description(
       'Enqueue each DATA argument as an item of up to 1,000,000 bytes: literal text, @FILE, or - for standard input.',
     )
-    .addArgument(nameArgument('queues', '<name>', 'Queue name; created if missing'))
+    .nameArgument('queues', '<name>', 'Queue name; created if missing')
     .argument('[data...]', 'Items (default: standard input)')
     .option('--lines', 'Enqueue each line of standard input as an item')
     .option('--priority <number>', 'Priority from 0 to 999; lower goes first (default: 100)', priority)
     .option('--delay <duration>', 'Delay before the item becomes available, such as 30s', duration)
     .option('--limit <count>', 'Wait while the queue already holds this many items', count)
     .option('-t, --timeout <duration>', 'Maximum time to wait; exits with 124 on timeout', duration)
-    .option('-n, --try', 'Exit with 5 instead of waiting if the queue is full');
-  withSettings(put)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve queue put mails "to: ada"',
-        'reeve queue put --delay 10m reminders "stand up"',
-        'make-report | reeve queue put --priority 1 reports -',
-        'find . -name "*.png" | reeve queue put --lines pictures',
-      ),
+    .option('-n, --try', 'Exit with 5 instead of waiting if the queue is full')
+    .examples(
+      'reeve queue put mails "to: ada"',
+      'reeve queue put --delay 10m reminders "stand up"',
+      'make-report | reeve queue put --priority 1 reports -',
+      'find . -name "*.png" | reeve queue put --lines pictures',
     )
-    .action((name: string, data: readonly string[], raw: RawPut, self: Command) =>
-      act(self, async (context) => (await import('./queue-put.ts')).putIntoQueue(context, { name, data, raw })),
+    .run(async (context, name: string, data: readonly string[], raw: RawPut) =>
+      (await import('./queue-put.ts')).putIntoQueue(context, { name, data, raw }),
     );
 }
 
-function addTake(queue: Command, act: Act, line: readonly string[] | undefined): void {
-  const take = queue
+function addTake(queue: CliCommand): void {
+  queue
     .command('take')
     .summary('Dequeue items')
     .description(
@@ -67,7 +71,7 @@ function addTake(queue: Command, act: Act, line: readonly string[] | undefined):
         'REEVE_FENCE in its environment.',
     )
     .usage('[options] NAME [-- COMMAND [ARG…]]')
-    .addArgument(nameArgument('queues', '<name>', 'Queue name; created if missing'))
+    .nameArgument('queues', '<name>', 'Queue name; created if missing')
     .option('--count <count>', 'Number of items to take, one at a time (default: 1)', count)
     .option('-f, --follow', 'Keep taking items until interrupted, even if COMMAND fails')
     .option('-t, --timeout <duration>', 'Maximum time to wait for each item; exits with 124 on timeout', duration)
@@ -77,44 +81,12 @@ function addTake(queue: Command, act: Act, line: readonly string[] | undefined):
       '--attempts <count>',
       'Move an item to the dead-letter queue NAME.failed after this many failed attempts',
       count,
-    );
-  withSettings(withSessionOptions(take))
-    .addHelpText(
-      'after',
-      examples(
-        'reeve queue take mails',
-        'reeve queue take --try --raw reports > report.pdf',
-        'reeve queue take --follow --attempts 5 mails -- ./send.sh',
-      ),
     )
-    .action((name: string, raw: RawTake, self: Command) =>
-      act(self, async (context) => (await import('./queue-take.ts')).takeFromQueue(context, { name, raw, line })),
-    );
-}
-
-function addLs(queue: Command, act: Act): void {
-  const ls = queue
-    .command('ls')
-    .summary('List queues or the items in a queue')
-    .description('List all queues, or the items in one queue in delivery order.')
-    .addArgument(nameArgument('queues', '[name]', 'Queue name'))
-    .option('--limit <count>', 'Maximum number of items to list (default: 100)', count);
-  withSettings(ls)
-    .addHelpText('after', examples('reeve queue ls', 'reeve queue ls mails', 'reeve queue ls --json mails'))
-    .action((name: string | undefined, raw: RawQueueLs, self: Command) =>
-      act(self, async (context) => (await import('./queue-inspect.ts')).listQueue(context, name, raw)),
-    );
-}
-
-function addStats(queue: Command, act: Act): void {
-  const stats = queue
-    .command('stats')
-    .summary('Show queue statistics')
-    .description('Show the item counts of a queue and the number of waiting clients.')
-    .addArgument(nameArgument('queues', '<name>', 'Queue name'));
-  withSettings(stats)
-    .addHelpText('after', examples('reeve queue stats mails', 'reeve queue stats --json mails'))
-    .action((name: string, _raw, self: Command) =>
-      act(self, async (context) => (await import('./queue-inspect.ts')).showQueueStats(context, name)),
-    );
+    .with(withSessionOptions)
+    .examples(
+      'reeve queue take mails',
+      'reeve queue take --try --raw reports > report.pdf',
+      'reeve queue take --follow --attempts 5 mails -- ./send.sh',
+    )
+    .load(async () => (await import('./queue-take.ts')).takeFromQueue);
 }

@@ -1,11 +1,12 @@
 import { fallBackOn } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import { CliError } from '@reeve/command/cli-error';
+import { notFound } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { ago, formatTime } from '@reeve/command/output/format';
-import { type Column, renderTable } from '@reeve/command/output/table';
-import type { QueueItemView, QueueStats } from '@reeve/recipes';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
+import { Queue, type QueueItemView, type QueueStats } from '@reeve/recipes';
 import { servicePath } from '../../input/service-name.ts';
 
 const ITEMS_DEFAULT = 100;
@@ -20,12 +21,11 @@ export async function listQueue(context: Context, name: string | undefined, raw:
   );
 }
 
-export async function showQueueStats(context: Context, name: string): Promise<ExitCode> {
+export async function showQueueStats(context: Context, name: string): Promise<void> {
   const { output } = context;
   return withClient(context, async (client) => {
     const stats = await readStats(context, client, await requireQueue(context, client, name));
     await output.show({ queue: name, ...stats }, () => statsText(stats, Date.now()));
-    return EXIT_CODES.ok;
   });
 }
 
@@ -39,9 +39,8 @@ async function listQueues(context: Context, client: Client): Promise<ExitCode> {
   const rows: QueueRow[] = [];
   for (const queue of names)
     rows.push({ queue, ...(await readStats(context, client, servicePath(settings.root, 'queues', queue))) });
-  if (output.format === 'json') for (const row of rows) await output.json(row);
-  else if (rows.length > 0) await output.line(renderTable(queueColumns, rows, output));
-  else output.note('No queues. Create one with "reeve queue put".');
+  await showTable(output, queueColumns, rows);
+  if (rows.length === 0) output.note('No queues. Create one with "reeve queue put".');
   return EXIT_CODES.ok;
 }
 
@@ -52,19 +51,16 @@ async function listItems(
 ): Promise<ExitCode> {
   const { output, signal } = context;
   const path = await requireQueue(context, client, name);
-  const { Queue } = await import('@reeve/recipes');
   const count = raw.limit ?? ITEMS_DEFAULT;
   const items = await new Queue(client, { path }).list({ count: count + 1, signal });
   const shown = items.slice(0, count);
-  if (output.format === 'json') for (const item of shown) await output.json(item);
-  else if (shown.length > 0) await output.line(renderTable(itemColumns(Date.now()), shown, output));
-  else output.note(`Queue "${name}" is empty.`);
+  await showTable(output, itemColumns(Date.now()), shown);
+  if (shown.length === 0) output.note(`Queue "${name}" is empty.`);
   if (items.length > count) output.note('More items exist. Increase --limit to see them.');
   return EXIT_CODES.ok;
 }
 
 async function readStats({ signal }: Context, client: Client, path: string): Promise<QueueStats> {
-  const { Queue } = await import('@reeve/recipes');
   return new Queue(client, { path }).stats({ signal });
 }
 
@@ -73,7 +69,7 @@ async function requireQueue({ settings }: Context, client: Client, name: string)
   const path = servicePath(settings.root, 'queues', name);
   if ((await client.exists(path)) !== undefined) return path;
   const advice = 'List queues with "reeve queue ls", or create one with "reeve queue put".';
-  throw new CliError({ code: 'usage', exitCode: EXIT_CODES.notFound, advice }, `Queue "${name}" not found`);
+  throw notFound(`Queue "${name}" not found`, advice);
 }
 
 async function listChildren(client: Client, path: string): Promise<readonly string[]> {

@@ -1,11 +1,12 @@
 import { addAbortSignal, type Readable } from 'node:stream';
 import { usageError } from '@reeve/command/cli-error';
-import { type Context, withClient } from '@reeve/command/context';
+import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { Queue } from '@reeve/recipes';
 import { readBytes } from '../../input/bytes-input.ts';
 import { servicePath } from '../../input/service-name.ts';
 import { textLines } from '../../input/text-lines.ts';
-import { untilStopped } from '../../processes/until-stopped.ts';
+import { withClientUntilStopped } from '../../processes/until-stopped.ts';
 
 /** Batch size for `--lines`. */
 const BATCH_LINES = 256;
@@ -30,30 +31,26 @@ export async function putIntoQueue(context: Context, line: PutLine): Promise<Exi
   const { name, raw } = line;
   const path = servicePath(context.settings.root, 'queues', name);
   validateOptions(line);
-  const { Queue } = await import('@reeve/recipes');
   const batches =
     raw.lines === true ? readLineBatches(process.stdin, context.stop) : [await readItems(line, context.stop)];
-  return untilStopped(context, (started) =>
-    withClient(context, async (client) => {
-      started();
-      const whenFull = raw.try === true ? 'refuse' : 'wait';
-      const queue = new Queue(client, { path, limit: raw.limit, whenFull });
-      const options = { priority: raw.priority, delayMs: raw.delay, timeoutMs: raw.timeout, signal: context.signal };
-      let items = 0;
-      try {
-        for await (const batch of batches) {
-          await queue.putMany(batch, options);
-          items += batch.length;
-        }
-        if (context.stop.aborted) return EXIT_CODES.interrupted;
-      } finally {
-        await queue.stop();
+  return withClientUntilStopped(context, async (client) => {
+    const whenFull = raw.try === true ? 'refuse' : 'wait';
+    const queue = new Queue(client, { path, limit: raw.limit, whenFull });
+    const options = { priority: raw.priority, delayMs: raw.delay, timeoutMs: raw.timeout, signal: context.signal };
+    let items = 0;
+    try {
+      for await (const batch of batches) {
+        await queue.putMany(batch, options);
+        items += batch.length;
       }
-      if (context.output.format === 'json') await context.output.json({ queue: name, items });
-      else if (raw.lines === true || items > 1) context.output.note(`Enqueued ${items} items`);
-      return EXIT_CODES.ok;
-    }),
-  );
+      if (context.stop.aborted) return EXIT_CODES.interrupted;
+    } finally {
+      await queue.stop();
+    }
+    if (context.output.format === 'json') await context.output.json({ queue: name, items });
+    else if (raw.lines === true || items > 1) context.output.note(`Enqueued ${items} items`);
+    return EXIT_CODES.ok;
+  });
 }
 
 function validateOptions({ data, raw }: PutLine): void {

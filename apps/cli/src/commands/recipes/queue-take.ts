@@ -2,12 +2,13 @@ import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
 import { CliError, usageError } from '@reeve/command/cli-error';
-import { type Context, withClient } from '@reeve/command/context';
+import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import type { Queue, QueueItem } from '@reeve/recipes';
+import { Queue, type QueueItem } from '@reeve/recipes';
 import { servicePath } from '../../input/service-name.ts';
 import { runGated } from '../../processes/gated-command.ts';
-import { untilStopped } from '../../processes/until-stopped.ts';
+import { withClientUntilStopped } from '../../processes/until-stopped.ts';
+import { toDataText } from '../../znodes/data-text.ts';
 import type { RawLockOptions } from './lock-options.ts';
 import { graceAfterLossMs, gracePeriodMs, safetyMarginMs, toSessionOptions } from './run-locked.ts';
 
@@ -22,13 +23,9 @@ export interface RawTake extends Pick<RawLockOptions, 'timeout' | 'try' | 'sessi
   readonly attempts?: number;
 }
 
-interface TakeLine {
+interface Consumer {
   readonly name: string;
   readonly raw: RawTake;
-  readonly line: readonly string[] | undefined;
-}
-
-interface Consumer extends TakeLine {
   readonly context: Context;
   readonly client: Client;
   readonly queue: Queue;
@@ -36,31 +33,23 @@ interface Consumer extends TakeLine {
   readonly failed: Queue;
 }
 
-export async function takeFromQueue(context: Context, take: TakeLine): Promise<ExitCode> {
-  const { name, raw, line } = take;
+export async function takeFromQueue(context: Context, name: string, raw: RawTake): Promise<ExitCode> {
   const path = servicePath(context.settings.root, 'queues', name);
-  validateOptions(take);
-  const { Queue } = await import('@reeve/recipes');
-  return untilStopped(context, (started) =>
-    withClient(
-      context,
-      async (client) => {
-        started();
-        const safetyMs = line === undefined ? undefined : safetyMarginMs(client);
-        const queue = new Queue(client, { path, safetyMs });
-        const failed = new Queue(client, { path: `${path}.failed` });
-        try {
-          return await takeAll({ ...take, context, client, queue, failed });
-        } finally {
-          await Promise.all([queue.stop(), failed.stop()]);
-        }
-      },
-      toSessionOptions(raw),
-    ),
-  );
+  validateOptions(context, raw);
+  const work = async (client: Client) => {
+    const safetyMs = context.line === undefined ? undefined : safetyMarginMs(client);
+    const queue = new Queue(client, { path, safetyMs });
+    const failed = new Queue(client, { path: `${path}.failed` });
+    try {
+      return await takeAll({ name, raw, context, client, queue, failed });
+    } finally {
+      await Promise.all([queue.stop(), failed.stop()]);
+    }
+  };
+  return withClientUntilStopped(context, work, toSessionOptions(raw));
 }
 
-function validateOptions({ raw, line }: TakeLine): void {
+function validateOptions({ line }: Context, raw: RawTake): void {
   if (raw.try === true && raw.timeout !== undefined) throw usageError('--try cannot be combined with --timeout');
   if (raw.follow === true && (raw.count !== undefined || raw.try === true))
     throw usageError('--follow cannot be combined with --count or --try');
@@ -97,23 +86,19 @@ async function next({ queue, raw, context, name }: Consumer): Promise<QueueItem 
     if (signal.aborted) return 'stopped';
     if (codeOf(error) !== 'deadline_exceeded') throw error;
     const when = raw.try === true ? '' : ' before the timeout';
-    throw new CliError(
-      { code: 'not_obtained', exitCode: EXIT_CODES.timedOut },
-      `No item was available in queue "${name}"${when}`,
-    );
+    throw new CliError({ code: 'not_obtained' }, `No item was available in queue "${name}"${when}`);
   }
 }
 
 /** Prints an item or runs the command on it, then acknowledges or requeues it. */
 async function processItem(consumer: Consumer, item: QueueItem): Promise<ExitCode> {
-  const { line, context } = consumer;
+  const { line, stop } = consumer.context;
   if (line === undefined) return print(consumer, item);
   const env = {
     REEVE_ITEM: itemName(item),
     REEVE_ATTEMPT: String(item.attempts),
     REEVE_FENCE: String(item.fence),
   };
-  const { stop } = context;
   const times = { graceMs: gracePeriodMs(consumer.raw), lostGraceMs: () => graceAfterLossMs(consumer.client) };
   const end = await runGated({ line, env, input: item.data, lost: item.signal, stop, ...times });
   if (end.by === 'loss') throw lost(item);
@@ -128,21 +113,13 @@ async function processItem(consumer: Consumer, item: QueueItem): Promise<ExitCod
 
 async function print({ context, raw }: Consumer, item: QueueItem): Promise<ExitCode> {
   const { output } = context;
-  if (output.format === 'json') await output.json(toJson(item));
-  else await output.bytes(raw.raw === true ? item.data : Buffer.concat([item.data, Buffer.from('\n')]));
+  const { data, priority, attempts } = item;
+  if (output.format === 'json') await output.json({ item: itemName(item), ...toDataText(data), priority, attempts });
+  else await output.bytes(raw.raw === true ? data : Buffer.concat([data, Buffer.from('\n')]));
   // The reader closed the pipe, so the item was not delivered.
   if (output.gone.aborted) await item.giveBack();
   else await item.done();
   return EXIT_CODES.ok;
-}
-
-/** Binary data is encoded as base64. */
-function toJson(item: QueueItem) {
-  const { data, priority, attempts } = item;
-  const text = data.toString('utf8');
-  const isText = Buffer.from(text, 'utf8').equals(data);
-  const content = isText ? { data: text } : { base64: data.toString('base64') };
-  return { item: itemName(item), ...content, priority, attempts };
 }
 
 async function handleFailure(
@@ -164,7 +141,7 @@ async function handleFailure(
 function lost(item: QueueItem): CliError {
   const advice = 'Check for partial work: another consumer will process the item again.';
   const message = `Lost item ${itemName(item)} and stopped the command; the item will be requeued`;
-  return new CliError({ code: 'lost', exitCode: EXIT_CODES.lost, advice }, message);
+  return new CliError({ code: 'lost', advice }, message);
 }
 
 function itemName({ path }: QueueItem): string {

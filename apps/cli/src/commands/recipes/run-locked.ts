@@ -2,12 +2,12 @@ import { codeOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
 import { CliError, usageError } from '@reeve/command/cli-error';
-import { type Context, withClient } from '@reeve/command/context';
+import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import type { Lease, LossReason, Participant, WaitOptions } from '@reeve/recipes';
 import { describeParticipant } from '../../output/participants.ts';
 import { type GatedExit, runGated } from '../../processes/gated-command.ts';
-import { untilStopped } from '../../processes/until-stopped.ts';
+import { withClientUntilStopped } from '../../processes/until-stopped.ts';
 import type { RawLockOptions } from './lock-options.ts';
 
 /** Default of `--grace`. */
@@ -67,9 +67,8 @@ export async function runLocked(context: Context, locked: LockedCommand): Promis
   const giveUpAt = timeoutMs === undefined ? undefined : monotonicClock.now() + timeoutMs;
   for (;;) {
     const leftMs = giveUpAt === undefined ? undefined : Math.max(0, giveUpAt - monotonicClock.now());
-    const end = await untilStopped(context, (started) =>
-      withClient(context, (client) => holdOnce(context, client, { ...locked, leftMs, started }), toSessionOptions(raw)),
-    );
+    const hold = (client: Client) => holdOnce(context, client, { ...locked, leftMs });
+    const end = await withClientUntilStopped(context, hold, toSessionOptions(raw));
     if (end !== 'again') return end;
     context.output.note(`Lost the position in the wait queue for ${locked.what}; waiting again.`);
   }
@@ -77,11 +76,9 @@ export async function runLocked(context: Context, locked: LockedCommand): Promis
 
 interface Attempt extends LockedCommand {
   readonly leftMs: number | undefined;
-  readonly started: () => void;
 }
 
 async function holdOnce(context: Context, client: Client, attempt: Attempt): Promise<ExitCode | 'again'> {
-  attempt.started();
   const { stop } = context;
   const recipe = attempt.on(client, safetyMarginMs(client));
   let lease: Lease;
@@ -132,8 +129,7 @@ function toExitCode({ by, exitCode }: GatedExit, lost: () => CliError): ExitCode
 
 function lostError(what: string, reason: LossReason): CliError {
   const advice = 'Check for partial work before running the command again.';
-  const facts = { code: 'lost', exitCode: EXIT_CODES.lost, advice } as const;
-  return new CliError(facts, `Lost ${what} and stopped the command: ${LOSS_MESSAGES[reason]}`);
+  return new CliError({ code: 'lost', advice }, `Lost ${what} and stopped the command: ${LOSS_MESSAGES[reason]}`);
 }
 
 /** Acquires the lease. On a terminal, prints the current holder if that takes a while. */
@@ -154,5 +150,5 @@ async function notObtained({ what, raw }: Attempt, recipe: Acquirable): Promise<
   const [first] = await recipe.participants().catch(() => []);
   const who = first === undefined ? '' : `: held by ${describeParticipant(first)}`;
   const failure = raw.try === true ? 'Cannot acquire' : 'Timed out waiting for';
-  return new CliError({ code: 'not_obtained', exitCode: EXIT_CODES.timedOut }, `${failure} ${what}${who}`);
+  return new CliError({ code: 'not_obtained' }, `${failure} ${what}${who}`);
 }

@@ -3,12 +3,9 @@ import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameArgument } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
-import type { Command } from 'commander';
 import { servicePath } from '../../input/service-name.ts';
 import { showParticipants } from '../../output/participants.ts';
-import { type Act, examples } from '../action.ts';
+import type { CliCommand } from '../action.ts';
 import { revoke } from './lock-command.ts';
 import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions } from './lock-options.ts';
 
@@ -21,16 +18,9 @@ interface RawSemaphore extends RawLockOptions {
   readonly revoke?: true;
 }
 
-const help = examples(
-  'reeve semaphore import --leases 3 -- ./import.sh a.csv',
-  'reeve semaphore import --leases 3 --try -- ./import.sh a.csv',
-  'reeve semaphore import --resize 5        # overrides --leases for all clients',
-  'reeve semaphore import --who',
-);
-
-/** `reeve semaphore`. `line` holds the arguments after "--". */
-export function addSemaphore(program: Command, act: Act, line: readonly string[] | undefined): void {
-  const semaphore = program
+/** `reeve semaphore`. */
+export function addSemaphore(program: CliCommand): void {
+  program
     .command('semaphore')
     .summary('Run a command under a distributed concurrency limit')
     .description(
@@ -38,7 +28,7 @@ export function addSemaphore(program: Command, act: Act, line: readonly string[]
         'lost, stop COMMAND before another client can acquire it, and exit with 6.',
     )
     .usage('[options] NAME --leases COUNT -- COMMAND [ARG…]')
-    .addArgument(nameArgument('semaphores', '<name>', 'Semaphore name'))
+    .nameArgument('semaphores', '<name>', 'Semaphore name')
     .option(
       '--leases <count>',
       'Maximum number of concurrent holders; use the same value in all clients (default: 1)',
@@ -46,21 +36,19 @@ export function addSemaphore(program: Command, act: Act, line: readonly string[]
     )
     .option('--resize <count>', 'Permanently set the number of leases for all clients', leases)
     .option('--who', 'List the holders and waiters')
-    .option('--revoke', 'Ask all holders to release their leases');
-  withSettings(withSessionOptions(withWaitOptions(semaphore)))
-    .addHelpText('after', help)
-    .action((name: string, raw: RawSemaphore, self: Command) =>
-      act(self, (context) => runSemaphore(context, { name, raw, line })),
-    );
+    .option('--revoke', 'Ask all holders to release their leases')
+    .with(withWaitOptions, withSessionOptions)
+    .examples(
+      'reeve semaphore import --leases 3 -- ./import.sh a.csv',
+      'reeve semaphore import --leases 3 --try -- ./import.sh a.csv',
+      'reeve semaphore import --resize 5        # overrides --leases for all clients',
+      'reeve semaphore import --who',
+    )
+    .run(runSemaphore);
 }
 
-interface SemaphoreLine {
-  readonly name: string;
-  readonly raw: RawSemaphore;
-  readonly line: readonly string[] | undefined;
-}
-
-async function runSemaphore(context: Context, { name, raw, line }: SemaphoreLine): Promise<ExitCode> {
+async function runSemaphore(context: Context, name: string, raw: RawSemaphore): Promise<ExitCode> {
+  const { line } = context;
   const path = servicePath(context.settings.root, 'semaphores', name);
   const { Semaphore } = await import('@reeve/recipes');
   const on = (client: Client, safetyMs?: number) => new Semaphore(client, { path, leases: raw.leases ?? 1, safetyMs });

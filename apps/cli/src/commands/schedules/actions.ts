@@ -1,7 +1,7 @@
 import { formatDuration } from '@reeve/base';
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { renderTable } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import { timeZone } from '@reeve/schedules';
 import type { Reeve } from '@reeve/sdk';
 import { formatLocalTime, renderTicks } from '../../output/ticks.ts';
@@ -39,24 +39,21 @@ export interface RawDelete {
   readonly cancelTasks?: true;
 }
 
-export async function listSchedules(context: Context): Promise<ExitCode | undefined> {
+export async function listSchedules(context: Context): Promise<void> {
   const { output, signal } = context;
   const reports = await withReeve(context, (reeve) => reeve.schedules.list({ signal }));
-  if (output.format === 'json') for (const report of reports) await output.json(report);
-  else if (reports.length > 0) await output.line(renderTable(listColumns(output, Date.now()), reports, output));
-  else output.note('No schedules. Create one with "reeve schedules put".');
-  return undefined;
+  await showTable(output, listColumns(output, Date.now()), reports);
+  if (reports.length === 0) output.note('No schedules. Create one with "reeve schedules put".');
 }
 
-export async function getSchedule(context: Context, name: string): Promise<ExitCode | undefined> {
+export async function getSchedule(context: Context, name: string): Promise<void> {
   const { output, signal } = context;
   const report = await withReeve(context, (reeve) => reeve.schedules.get(name, { signal }));
   const style = { output, offsetAt: timeZone(report.timeZone), now: Date.now() };
   await output.show(report, () => formatSchedule(report, style));
-  return undefined;
 }
 
-export async function nextTicks(context: Context, name: string, ticks: number): Promise<ExitCode | undefined> {
+export async function nextTicks(context: Context, name: string, ticks: number): Promise<void> {
   const { output, signal } = context;
   const { next, report } = await withReeve(context, async ({ schedules }) => ({
     next: await schedules.next(name, { signal, count: ticks }),
@@ -67,7 +64,6 @@ export async function nextTicks(context: Context, name: string, ticks: number): 
   else {
     await output.line(renderTicks(next, report, { output, offsetAt: timeZone(report.timeZone), now: Date.now() }));
   }
-  return undefined;
 }
 
 export async function runSchedule(context: Context, name: string, raw: RawRun): Promise<ExitCode> {
@@ -85,7 +81,7 @@ export async function runSchedule(context: Context, name: string, raw: RawRun): 
   });
 }
 
-export async function backfillSchedule(context: Context, name: string, raw: RawBackfill): Promise<ExitCode> {
+export async function backfillSchedule(context: Context, name: string, raw: RawBackfill): Promise<void> {
   const { output, signal } = context;
   const mode = raw.dryRun === true ? 'dry' : 'submit';
   const { from, until, parallel, rerun } = raw;
@@ -97,7 +93,6 @@ export async function backfillSchedule(context: Context, name: string, raw: RawB
   for (const tick of shown)
     await output.show(tick, () => `${formatLocalTime(tick.at, timeZone(zone))}  ${tick.taskId}`);
   output.note(summarizeBackfill(ticks, { isDryRun: mode === 'dry' }));
-  return EXIT_CODES.ok;
 }
 
 export function pauseSchedules(context: Context, names: readonly string[], { reason }: RawPause): Promise<ExitCode> {

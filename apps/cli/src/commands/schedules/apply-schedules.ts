@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
 import { formatDuration } from '@reeve/base';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { inputName, isStandardInput } from '@reeve/command/input/contents';
 import { readText } from '@reeve/command/input/text-input';
 import { count } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
-import { type Column, renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { readPerson } from '../../input/read-person.ts';
 import { readSchedules } from '../../input/schedule-file.ts';
@@ -18,16 +18,14 @@ export interface RawApply {
   readonly source?: string;
 }
 
-export async function applySchedules(context: Context, file: string, raw: RawApply): Promise<ExitCode> {
+export async function applySchedules(context: Context, file: string, raw: RawApply): Promise<void> {
   const { output } = context;
   const requests = await readSchedules(await readText(file), inputName(file), output.warn);
   const source = raw.source ?? (isStandardInput(file) ? undefined : basename(file));
   const reports = await applyAll(context, requests, { ...toApplyOptions(raw), source });
-  if (output.format === 'json') for (const report of reports) await output.json(report);
-  else if (reports.length > 0) await output.line(renderTable(buildColumns(output, Date.now()), reports, output));
-  else output.note('The file contains no schedules.');
+  await showTable(output, buildColumns(output, Date.now()), reports);
+  if (reports.length === 0) output.note('The file contains no schedules.');
   printNotes(context, reports, raw);
-  return EXIT_CODES.ok;
 }
 
 export function toApplyOptions({ prune, dryRun }: RawApply): ApplyOptions {

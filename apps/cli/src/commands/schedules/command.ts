@@ -1,98 +1,74 @@
 import { duration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
-import { type Command, Option } from 'commander';
-import { type Act, examples } from '../action.ts';
+import { repeatable } from '@reeve/command/input/option-value';
+import { Option } from 'commander';
+import type { CliCommand } from '../action.ts';
 import { withTaskOptions } from '../submit/task-options.ts';
 import { withWork } from '../submit/work-options.ts';
-import type { RawBackfill, RawDelete, RawPause, RawResume, RawRun } from './actions.ts';
-import type { RawApply } from './apply-schedules.ts';
-import type { RawImportCrontab } from './import-crontab.ts';
 import type { RawPutSchedule } from './put-schedule.ts';
 
 const TIME = "such as 2026-12-31T23:00; in the schedule's time zone unless it has an offset";
 const positive = wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER });
 
-/** Adds `reeve schedules`. `line` holds the arguments after "--". */
-export function addSchedules(program: Command, act: Act, line?: readonly string[]): void {
+/** Adds `reeve schedules`. */
+export function addSchedules(program: CliCommand): void {
   const schedules = program
     .command('schedules')
     .summary('Run tasks on a cron or interval schedule')
     .description('Manage schedules. A schedule submits one task per run, even across failovers.');
-  addPut(schedules, act, line);
-  addApply(schedules, act);
-  addImport(schedules, act);
-  addList(schedules, act);
-  addGet(schedules, act);
-  addNext(schedules, act);
-  addRun(schedules, act);
-  addBackfill(schedules, act);
-  addPause(schedules, act);
-  addResume(schedules, act);
-  addDelete(schedules, act);
+  addPut(schedules);
+  addFileCommands(schedules);
+  addReadCommands(schedules);
+  addRunCommands(schedules);
+  addStateCommands(schedules);
 }
 
-function addPut(schedules: Command, act: Act, command: readonly string[] | undefined): void {
-  const put = schedules
+function addPut(schedules: CliCommand): void {
+  schedules
     .command('put')
     .summary('Create or update a schedule')
     .description('Create or update a schedule, and print its next runs. Repeating the command changes nothing.')
     .usage('[options] NAME HANDLER | NAME [options] -- COMMAND [ARG…]')
     .argument('<name>', 'Schedule name: letters, digits, ".", "_" and "-"')
-    .addArgument(nameArgument('handler', '[handler...]', 'Handler to run'))
+    .nameArgument('handler', '[handler...]', 'Handler to run')
     .option('--workflow <file>', 'Workflow file to run instead of a handler')
     .option('--input <json>', 'Workflow input: JSON or @FILE')
-    .option('--cron <expression>', "Cron expression, such as '30 2 * * *' or @daily (can be repeated)", addText)
-    .option('--every <duration>', 'Interval instead of --cron: 1s to 1y, aligned to the Unix epoch', duration)
-    .addOption(
-      nameOption('time_zone', '-z, --zone <name>', 'Time zone of --cron, such as Europe/Berlin (default: UTC)'),
+    .option(
+      '--cron <expression>',
+      "Cron expression, such as '30 2 * * *' or @daily (can be repeated)",
+      repeatable(String),
     )
+    .option('--every <duration>', 'Interval instead of --cron: 1s to 1y, aligned to the Unix epoch', duration)
+    .nameOption('time_zone', '-z, --zone <name>', 'Time zone of --cron, such as Europe/Berlin (default: UTC)')
     .option('--from <time>', `Start time, ${TIME}`)
     .option('--to, --until <time>', 'End time, exclusive')
-    .option('--except <day>', 'Date to skip, such as 2026-12-25 (can be repeated)', addText)
+    .option('--except <day>', 'Date to skip, such as 2026-12-25 (can be repeated)', repeatable(String))
     .option('--times <number>', 'Maximum number of runs', positive)
     .option('--phase <duration>', 'Offset of the --every interval', duration)
-    .option('--spread <duration>', 'Maximum start delay, to spread load; constant for each schedule', duration);
-  withSettings(withTaskOptions(withWork(withPolicy(put))))
-    .addHelpText(
-      'after',
-      examples(
-        "reeve schedules put nightly --cron '30 2 * * *' --zone Europe/Berlin --queue reports -- ./report.sh",
-        'reeve schedules put beat --every 10s --missed all --overlap allow -- ./beat.sh',
-        `reeve schedules put invoices bill --cron '0 9 1 * *' --payload '{"kind": "monthly"}'`,
-      ),
+    .option('--spread <duration>', 'Maximum start delay, to spread load; constant for each schedule', duration)
+    .with(withPolicy, withWork, withTaskOptions)
+    .examples(
+      "reeve schedules put nightly --cron '30 2 * * *' --zone Europe/Berlin --queue reports -- ./report.sh",
+      'reeve schedules put beat --every 10s --missed all --overlap allow -- ./beat.sh',
+      `reeve schedules put invoices bill --cron '0 9 1 * *' --payload '{"kind": "monthly"}'`,
     )
-    .action((name: string, words: readonly string[], raw: RawPutSchedule, self: Command) =>
-      act(self, async (context) =>
-        (await import('./put-schedule.ts')).putSchedule(context, { name, raw, words, command }),
-      ),
+    .run(async (context, name: string, words: readonly string[], raw: RawPutSchedule) =>
+      (await import('./put-schedule.ts')).putSchedule(context, { name, raw, words, command: context.line }),
     );
 }
 
-function addText(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, text];
-}
-
-function addApply(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('apply')
-      .summary('Create and update schedules from a file')
-      .description('Create and update schedules from a YAML or JSON file. Nothing changes unless all are valid.')
-      .argument('<file>', 'Schedule file, or - for standard input')
-      .option('--prune', 'Delete schedules that were removed from the file')
-      .option('--source <name>', 'Name that identifies the file for --prune (default: its base name)')
-      .option('--dry-run', 'Show the changes without making them'),
-  )
-    .addHelpText('after', examples('reeve schedules apply schedules.yaml --prune --dry-run'))
-    .action((file: string, raw: RawApply, self: Command) =>
-      act(self, async (context) => (await import('./apply-schedules.ts')).applySchedules(context, file, raw)),
-    );
-}
-
-function addImport(schedules: Command, act: Act): void {
-  const command = schedules
+function addFileCommands(schedules: CliCommand): void {
+  schedules
+    .command('apply')
+    .summary('Create and update schedules from a file')
+    .description('Create and update schedules from a YAML or JSON file. Nothing changes unless all are valid.')
+    .argument('<file>', 'Schedule file, or - for standard input')
+    .option('--prune', 'Delete schedules that were removed from the file')
+    .option('--source <name>', 'Name that identifies the file for --prune (default: its base name)')
+    .option('--dry-run', 'Show the changes without making them')
+    .examples('reeve schedules apply schedules.yaml --prune --dry-run')
+    .load(async () => (await import('./apply-schedules.ts')).applySchedules);
+  schedules
     .command('import')
     .description('Import schedules from another scheduler')
     .command('crontab')
@@ -102,7 +78,7 @@ function addImport(schedules: Command, act: Act): void {
         'Repeating the import changes nothing.',
     )
     .argument('<file>', 'Crontab file, or - for standard input')
-    .addOption(nameOption('time_zone', '-z, --zone <name>', 'Time zone of the crontab (default: that of this machine)'))
+    .nameOption('time_zone', '-z, --zone <name>', 'Time zone of the crontab (default: that of this machine)')
     .addOption(
       new Option(
         '--form <form>',
@@ -113,22 +89,17 @@ function addImport(schedules: Command, act: Act): void {
     .option('--cwd <directory>', 'Working directory of the commands on the worker')
     .option('--prune', 'Delete schedules that were removed from the crontab')
     .option('--source <name>', 'Name that identifies the file for --prune (default: its name and this host)')
-    .option('--dry-run', 'Show the changes without making them');
-  withSettings(withTaskOptions(withPolicy(command)))
-    .addHelpText(
-      'after',
-      examples(
-        'crontab -l | reeve schedules import crontab - --dry-run',
-        'reeve schedules import crontab /etc/crontab --zone Europe/Berlin --queue web1',
-      ),
+    .option('--dry-run', 'Show the changes without making them')
+    .with(withPolicy, withTaskOptions)
+    .examples(
+      'crontab -l | reeve schedules import crontab - --dry-run',
+      'reeve schedules import crontab /etc/crontab --zone Europe/Berlin --queue web1',
     )
-    .action((file: string, raw: RawImportCrontab, self: Command) =>
-      act(self, async (context) => (await import('./import-crontab.ts')).importCrontab(context, file, raw)),
-    );
+    .load(async () => (await import('./import-crontab.ts')).importCrontab);
 }
 
 /** Adds the options for overlapping, missed and failing runs. */
-function withPolicy(command: Command): Command {
+function withPolicy(command: CliCommand): CliCommand {
   return command
     .addOption(
       new Option('--overlap <what>', 'Policy for a run while the previous task is unfinished (default: skip)').choices([
@@ -148,119 +119,78 @@ function withPolicy(command: Command): Command {
     .option('--pause-after-failures <number>', 'Pause the schedule after this many consecutive failures', positive);
 }
 
-function addList(schedules: Command, act: Act): void {
-  withSettings(schedules.command('list').description('List schedules and their status'))
-    .addHelpText('after', examples('reeve schedules list', 'reeve schedules list --json | jq .name'))
-    .action((_raw, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).listSchedules(context)),
+function addReadCommands(schedules: CliCommand): void {
+  schedules
+    .command('list')
+    .description('List schedules and their status')
+    .examples('reeve schedules list', 'reeve schedules list --json | jq .name')
+    .load(async () => (await import('./actions.ts')).listSchedules);
+  schedules
+    .command('get')
+    .description('Show a schedule with its next runs and history')
+    .nameArgument('schedule', '<name>')
+    .examples('reeve schedules get nightly')
+    .load(async () => (await import('./actions.ts')).getSchedule);
+  schedules
+    .command('next')
+    .description('Print the next run times of a schedule')
+    .nameArgument('schedule', '<name>')
+    .option('-n, --count <number>', 'Number of runs to print', wholeNumber({ min: 1, max: 10_000 }), 5)
+    .examples('reeve schedules next nightly --count 10')
+    .run(async (context, name: string, { count }: { readonly count: number }) =>
+      (await import('./actions.ts')).nextTicks(context, name, count),
     );
 }
 
-function addGet(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('get')
-      .description('Show a schedule with its next runs and history')
-      .addArgument(nameArgument('schedule', '<name>')),
-  )
-    .addHelpText('after', examples('reeve schedules get nightly'))
-    .action((name: string, _raw, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).getSchedule(context, name)),
-    );
+function addRunCommands(schedules: CliCommand): void {
+  schedules
+    .command('run')
+    .description('Submit the task of a schedule now, even if it is paused')
+    .nameArgument('schedule', '<name>')
+    .option('-w, --wait', 'Wait for the task and print its result; exit with 1 unless it succeeds')
+    .option('--wait-timeout <duration>', 'Maximum wait; exit with 124 when it expires', duration)
+    .examples('reeve schedules run nightly --wait')
+    .load(async () => (await import('./actions.ts')).runSchedule);
+  schedules
+    .command('backfill')
+    .summary('Submit the past runs of a schedule')
+    .description(
+      'Submit the past runs of a schedule. Runs that succeeded, are unfinished or were backfilled before are skipped.',
+    )
+    .nameArgument('schedule', '<name>')
+    .requiredOption('--from <time>', `Start of the range, ${TIME}`)
+    .requiredOption('--to, --until <time>', 'End of the range, exclusive')
+    .option(
+      '--parallel <number>',
+      'Maximum number of concurrent tasks (default: 1, or unlimited with overlap "allow")',
+      wholeNumber({ min: 1, max: 100 }),
+    )
+    .addOption(new Option('--rerun <which>', 'Also repeat finished runs').choices(['failed', 'all']))
+    .option('--dry-run', 'List the runs without submitting them')
+    .examples('reeve schedules backfill nightly --from 2026-12-01 --to 2026-12-08 --dry-run')
+    .load(async () => (await import('./actions.ts')).backfillSchedule);
 }
 
-function addNext(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('next')
-      .description('Print the next run times of a schedule')
-      .addArgument(nameArgument('schedule', '<name>'))
-      .option('-n, --count <number>', 'Number of runs to print', wholeNumber({ min: 1, max: 10_000 }), 5),
-  )
-    .addHelpText('after', examples('reeve schedules next nightly --count 10'))
-    .action((name: string, { count }: { readonly count: number }, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).nextTicks(context, name, count)),
-    );
-}
-
-function addRun(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('run')
-      .description('Submit the task of a schedule now, even if it is paused')
-      .addArgument(nameArgument('schedule', '<name>'))
-      .option('-w, --wait', 'Wait for the task and print its result; exit with 1 unless it succeeds')
-      .option('--wait-timeout <duration>', 'Maximum wait; exit with 124 when it expires', duration),
-  )
-    .addHelpText('after', examples('reeve schedules run nightly --wait'))
-    .action((name: string, raw: RawRun, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).runSchedule(context, name, raw)),
-    );
-}
-
-function addBackfill(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('backfill')
-      .summary('Submit the past runs of a schedule')
-      .description(
-        'Submit the past runs of a schedule. Runs that succeeded, are unfinished or were backfilled before are skipped.',
-      )
-      .addArgument(nameArgument('schedule', '<name>'))
-      .requiredOption('--from <time>', `Start of the range, ${TIME}`)
-      .requiredOption('--to, --until <time>', 'End of the range, exclusive')
-      .option(
-        '--parallel <number>',
-        'Maximum number of concurrent tasks (default: 1, or unlimited with overlap "allow")',
-        wholeNumber({ min: 1, max: 100 }),
-      )
-      .addOption(new Option('--rerun <which>', 'Also repeat finished runs').choices(['failed', 'all']))
-      .option('--dry-run', 'List the runs without submitting them'),
-  )
-    .addHelpText('after', examples('reeve schedules backfill nightly --from 2026-12-01 --to 2026-12-08 --dry-run'))
-    .action((name: string, raw: RawBackfill, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).backfillSchedule(context, name, raw)),
-    );
-}
-
-function addPause(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('pause')
-      .description('Pause schedules')
-      .addArgument(nameArgument('schedule', '<names...>'))
-      .option('-m, --reason <text>', 'Reason to show in the schedule list'),
-  )
-    .addHelpText('after', examples("reeve schedules pause nightly -m 'the disk is full'"))
-    .action((names: readonly string[], raw: RawPause, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).pauseSchedules(context, names, raw)),
-    );
-}
-
-function addResume(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('resume')
-      .description('Resume paused schedules')
-      .addArgument(nameArgument('schedule', '<names...>'))
-      .option('--missed', 'Treat the runs during the pause as missed runs, instead of skipping them'),
-  )
-    .addHelpText('after', examples('reeve schedules resume nightly', 'reeve schedules resume nightly --missed'))
-    .action((names: readonly string[], raw: RawResume, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).resumeSchedules(context, names, raw)),
-    );
-}
-
-function addDelete(schedules: Command, act: Act): void {
-  withSettings(
-    schedules
-      .command('delete')
-      .description('Delete schedules; their submitted tasks keep running')
-      .addArgument(nameArgument('schedule', '<names...>'))
-      .option('--cancel-tasks', 'Cancel their unfinished tasks'),
-  )
-    .addHelpText('after', examples('reeve schedules delete nightly'))
-    .action((names: readonly string[], raw: RawDelete, self: Command) =>
-      act(self, async (context) => (await import('./actions.ts')).deleteSchedules(context, names, raw)),
-    );
+function addStateCommands(schedules: CliCommand): void {
+  schedules
+    .command('pause')
+    .description('Pause schedules')
+    .nameArgument('schedule', '<names...>')
+    .option('-m, --reason <text>', 'Reason to show in the schedule list')
+    .examples("reeve schedules pause nightly -m 'the disk is full'")
+    .load(async () => (await import('./actions.ts')).pauseSchedules);
+  schedules
+    .command('resume')
+    .description('Resume paused schedules')
+    .nameArgument('schedule', '<names...>')
+    .option('--missed', 'Treat the runs during the pause as missed runs, instead of skipping them')
+    .examples('reeve schedules resume nightly', 'reeve schedules resume nightly --missed')
+    .load(async () => (await import('./actions.ts')).resumeSchedules);
+  schedules
+    .command('delete')
+    .description('Delete schedules; their submitted tasks keep running')
+    .nameArgument('schedule', '<names...>')
+    .option('--cancel-tasks', 'Cancel their unfinished tasks')
+    .examples('reeve schedules delete nightly')
+    .load(async () => (await import('./actions.ts')).deleteSchedules);
 }

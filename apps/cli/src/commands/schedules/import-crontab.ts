@@ -2,7 +2,6 @@ import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { inputName, isStandardInput } from '@reeve/command/input/contents';
 import { userName } from '@reeve/command/input/local-identity';
 import { readText } from '@reeve/command/input/text-input';
@@ -38,7 +37,7 @@ interface Row extends Partial<ApplyReport> {
   readonly remark?: CrontabRemark;
 }
 
-export async function importCrontab(context: Context, file: string, raw: RawImportCrontab): Promise<ExitCode> {
+export async function importCrontab(context: Context, file: string, raw: RawImportCrontab): Promise<void> {
   const { output } = context;
   const zone = zoneName(raw.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone);
   const crontab = await readFrom(file, { ...raw, zone });
@@ -60,7 +59,6 @@ export async function importCrontab(context: Context, file: string, raw: RawImpo
   if (raw.dryRun !== true && reports.some(({ result }) => result === 'created')) {
     output.note('Remove these entries from the crontab, or cron will run them too.');
   }
-  return EXIT_CODES.ok;
 }
 
 async function readFrom(file: string, raw: RawImportCrontab & { readonly zone: string }): Promise<Crontab> {
@@ -77,7 +75,7 @@ async function readFrom(file: string, raw: RawImportCrontab & { readonly zone: s
     ({ line, text, reason }) => `${inputName(file)}: line ${line}${text && ` (${text})`}: ${reason}`,
   );
   const advice = 'Nothing was imported. Fix these lines in a copy of the file, and import the copy.';
-  throw new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, lines.join('\n'));
+  throw new CliError({ code: 'input_invalid', advice }, lines.join('\n'));
 }
 
 function buildRequest({ cron, timeZone, spreadMs, task }: CrontabSchedule, raw: RawImportCrontab): ScheduleRequest {

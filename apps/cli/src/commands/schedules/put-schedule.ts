@@ -1,6 +1,5 @@
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, withClient, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPayload } from '@reeve/command/input/json-input';
 import type { Output } from '@reeve/command/output/output';
 import { timeZone as offsetsIn } from '@reeve/schedules';
@@ -45,7 +44,7 @@ export interface ScheduleLine {
   readonly command: readonly string[] | undefined;
 }
 
-export async function putSchedule(context: Context, line: ScheduleLine): Promise<ExitCode> {
+export async function putSchedule(context: Context, line: ScheduleLine): Promise<void> {
   const { output, signal } = context;
   const request = await buildScheduleRequest(line, output.warn);
   const by = await withClient(context, readPerson);
@@ -63,7 +62,6 @@ export async function putSchedule(context: Context, line: ScheduleLine): Promise
   if (line.raw.cron !== undefined && line.raw.zone === undefined && here.includes('/') && here !== 'Etc/UTC') {
     output.note(output.colors.dim(`Times are in UTC. To use this machine's time zone, add --zone ${here}.`));
   }
-  return EXIT_CODES.ok;
 }
 
 /** Builds a schedule from the command line. @throws CliError `usage` */

@@ -3,6 +3,7 @@ import { setTimeout } from '@reeve/base/timers';
 import { usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { untilAborted } from '@reeve/command/processes/interruptible';
 import {
   type Check,
   commandCheck,
@@ -15,6 +16,7 @@ import {
 } from '@reeve/discovery';
 import type { Address } from '../../input/address.ts';
 import { parseAddress } from '../../input/address.ts';
+import { defined } from '../../input/defined.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import { PROBE_FORMS } from '../../input/probe-forms.ts';
 import { type RunningCommand, runCommand } from '../../processes/run-command.ts';
@@ -41,16 +43,10 @@ export interface RawRegister extends RawStart {
   readonly sessionTimeout?: number;
 }
 
-interface RegisterRequest {
-  readonly name: string;
-  readonly raw: RawRegister;
-  readonly line: readonly string[] | undefined;
-}
-
-export async function registerInstance(context: Context, request: RegisterRequest): Promise<ExitCode> {
-  const { raw, line } = request;
+export async function registerInstance(context: Context, name: string, raw: RawRegister): Promise<ExitCode> {
+  const { line } = context;
   const { grace: graceMs = GRACE_MS } = raw;
-  const options = toRegistrationOptions(context, request);
+  const options = toRegistrationOptions(context, name, raw);
   const work = async (registration: Registration) => {
     const running = line === undefined ? undefined : await runCommand(line, instanceEnvironment(registration));
     try {
@@ -81,11 +77,10 @@ async function keepRegistered(
 ): Promise<ExitCode> {
   const commandEnded = new AbortController();
   void running?.ended.then(() => commandEnded.abort());
-  const lost = new Promise<never>((_, reject) => {
-    registration.events.subscribe((event) => {
-      void printEvent(context, registration, event, running);
-      if (event.kind === 'lost') reject(event.cause);
-    });
+  const { promise: lost, reject } = Promise.withResolvers<never>();
+  registration.events.subscribe((event) => {
+    void printEvent(context, registration, event, running);
+    if (event.kind === 'lost') reject(event.cause);
   });
   lost.catch(() => undefined);
   const end = AbortSignal.any([context.stop, commandEnded.signal]);
@@ -97,7 +92,7 @@ async function keepRegistered(
   } finally {
     clearTimeout(stillWaiting);
   }
-  await Promise.race([aborted(end), lost]);
+  await Promise.race([untilAborted(end), lost]);
   if (!commandEnded.signal.aborted) await registration.drain({ graceMs, signal: commandEnded.signal });
   if (running === undefined) return EXIT_CODES.ok;
   return commandEnded.signal.aborted && !context.stop.aborted ? running.ended : EXIT_CODES.interrupted;
@@ -105,13 +100,6 @@ async function keepRegistered(
 
 function waitingNote({ instance }: Registration): string {
   return `Not registered yet: another session may still hold id ${instance.id}, or the coordinator is unreachable.`;
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    signal.addEventListener('abort', () => resolve(), { once: true });
-  });
 }
 
 /** Prints to standard output, or to standard error when a user command owns standard output. */
@@ -151,7 +139,7 @@ function instanceEnvironment({ instance }: Registration): Readonly<Record<string
   };
 }
 
-function toRegistrationOptions({ settings, output }: Context, { name, raw }: RegisterRequest): RegistrationOptions {
+function toRegistrationOptions({ settings, output }: Context, name: string, raw: RawRegister): RegistrationOptions {
   const { address: own, probe, probeInterval, probeTimeout } = raw;
   if (own === undefined)
     throw usageError(
@@ -164,11 +152,7 @@ function toRegistrationOptions({ settings, output }: Context, { name, raw }: Reg
   const probing =
     probe === undefined
       ? undefined
-      : {
-          check: probeCheck(probe, own),
-          ...(probeInterval !== undefined && { intervalMs: probeInterval }),
-          ...(probeTimeout !== undefined && { timeoutMs: probeTimeout }),
-        };
+      : { check: probeCheck(probe, own), ...defined({ intervalMs: probeInterval, timeoutMs: probeTimeout }) };
   return {
     ...own,
     service: name,

@@ -1,5 +1,6 @@
 import type { Context } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import { formatClock } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import {
   endpointOf,
@@ -39,7 +40,7 @@ async function showEvents({ output, signal }: Context, view: ServiceView | Servi
 async function showEvent(output: Output, event: WatchEvent): Promise<void> {
   const at = Date.now();
   const words = () => ('service' in event ? `${event.kind.padEnd(8)}  ${event.service}` : formatEvent(event, output));
-  await output.show({ ...event, at }, () => `${new Date(at).toTimeString().slice(0, 8)}  ${words()}`);
+  await output.show({ ...event, at }, () => `${formatClock(at)}  ${words()}`);
 }
 
 function formatEvent(event: ViewEvent, output: Output): string {

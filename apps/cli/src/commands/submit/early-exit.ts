@@ -1,6 +1,5 @@
 import { codeOf, formatDuration } from '@reeve/base';
 import { CliError } from '@reeve/command/cli-error';
-import { EXIT_CODES } from '@reeve/command/exit-codes';
 import { count } from '@reeve/command/output/format';
 import type { TaskHandle } from '@reeve/sdk';
 
@@ -27,9 +26,8 @@ export function explainEarlyExit(error: unknown, { tasks, timeoutMs }: EarlyExit
   };
   if (code === 'aborted') {
     const message = `Interrupted; ${what} will continue`;
-    return new CliError({ code: 'interrupted', exitCode: EXIT_CODES.interrupted, ...facts }, message, { cause: error });
+    return new CliError({ code: 'interrupted', ...facts }, message, { cause: error });
   }
   const message = `Timed out after ${formatDuration(timeoutMs ?? 0)}; ${what} will continue`;
-  const late = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, ...facts } as const;
-  return new CliError(late, message, { cause: error });
+  return new CliError({ code: 'deadline_exceeded', ...facts }, message, { cause: error });
 }

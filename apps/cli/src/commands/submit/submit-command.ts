@@ -4,12 +4,8 @@ import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { duration } from '@reeve/command/input/duration';
 import { readPayload } from '@reeve/command/input/json-input';
-import { nameArgument } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
 import type { TaskRequest } from '@reeve/sdk';
-import type { Command } from 'commander';
-import { type Act, examples } from '../action.ts';
-import { awaitTask } from './await-task.ts';
+import type { CliCommand } from '../action.ts';
 import { waitForElection } from './election-wait.ts';
 import { type RawSubmitSignal, readSubmitSignal, signalFlags } from './submit-signal.ts';
 import { toSubmittedId } from './submitted-id.ts';
@@ -29,44 +25,39 @@ export interface SubmitLine {
   readonly command: readonly string[] | undefined;
 }
 
-const help = examples(
-  `reeve submit resize --payload '{"file": "a.png", "width": 200}' --wait`,
-  'reeve submit resize --payload @order.json --queue images --retries 3 --timeout 5m',
-  'reeve submit --once -- convert a.png a.jpg',
-  'reeve submit train --on gpu=yes --memory 8G',
-  `reeve submit --shell 'ls "$0" | wc -l' --wait -- /tmp`,
-  `reeve submit bill --payload '{"invoice": 42}' --unique invoice-42`,
-  `reeve submit chat --unique chat-42 --signal message --signal-payload '"Hello"'`,
-  'reeve submit train --needs cpu=4 --needs gpu=1 --start-within 1h',
-  'reeve submit reindex --shards 64 --parallel 8',
-  'reeve submit --each-host -- ./prune.sh',
-  'reeve submit --from tasks.ndjson --wait',
-  'make-tasks | reeve submit --from - --json > ids.ndjson',
-);
-
-/** `reeve submit`. `command` holds the arguments after "--". */
-export function addSubmit(program: Command, act: Act, command: readonly string[] | undefined): void {
-  const submitCommand = withWork(
-    program
-      .command('submit')
-      .summary('Enqueue a task, a command, or a file of tasks')
-      .description('Enqueue a task and print its id. Once the id is printed, the task is stored durably.')
-      .usage('[options] HANDLER | -- COMMAND [ARG…] | --from FILE')
-      .addArgument(nameArgument('handler', '[handler...]', 'Handler to run')),
-  )
+/** `reeve submit`. */
+export function addSubmit(program: CliCommand): void {
+  const submitCommand = program
+    .command('submit')
+    .summary('Enqueue a task, a command, or a file of tasks')
+    .description('Enqueue a task and print its id. Once the id is printed, the task is stored durably.')
+    .usage('[options] HANDLER | -- COMMAND [ARG…] | --from FILE')
+    .nameArgument('handler', '[handler...]', 'Handler to run')
+    .with(withWork)
     .option('--from <file>', 'Submit one task per line of an NDJSON file, or - for standard input')
     .option('-w, --wait', 'Wait for the task and print its result; exits with 1 unless it succeeds')
     .option('--wait-timeout <duration>', 'Like --wait, but exits with 124 after this time', duration);
   for (const option of [...submitFlags(), ...signalFlags()]) submitCommand.addOption(option);
-  withSettings(submitCommand)
-    .addHelpText('after', help)
-    .action((words: readonly string[], raw: RawSubmit, self: Command) =>
-      act(self, (context) => submit(context, { raw, words, command })),
-    );
+  submitCommand
+    .examples(
+      `reeve submit resize --payload '{"file": "a.png", "width": 200}' --wait`,
+      'reeve submit resize --payload @order.json --queue images --retries 3 --timeout 5m',
+      'reeve submit --once -- convert a.png a.jpg',
+      'reeve submit train --on gpu=yes --memory 8G',
+      `reeve submit --shell 'ls "$0" | wc -l' --wait -- /tmp`,
+      `reeve submit bill --payload '{"invoice": 42}' --unique invoice-42`,
+      `reeve submit chat --unique chat-42 --signal message --signal-payload '"Hello"'`,
+      'reeve submit train --needs cpu=4 --needs gpu=1 --start-within 1h',
+      'reeve submit reindex --shards 64 --parallel 8',
+      'reeve submit --each-host -- ./prune.sh',
+      'reeve submit --from tasks.ndjson --wait',
+      'make-tasks | reeve submit --from - --json > ids.ndjson',
+    )
+    .run(submit);
 }
 
-async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
-  const { raw } = line;
+async function submit(context: Context, words: readonly string[], raw: RawSubmit): Promise<ExitCode> {
+  const line = { raw, words, command: context.line };
   const isWaiting = raw.wait === true || raw.waitTimeout !== undefined;
   const wait = isWaiting ? { signal: context.signal, timeoutMs: raw.waitTimeout } : undefined;
   if (raw.from !== undefined)
@@ -81,7 +72,7 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
         : await reeve.submitAll([request], { signal: context.signal });
       if (task === undefined) return EXIT_CODES.failed;
       if (task.joined) context.output.note('A task with the same deduplication key already exists; using that task.');
-      if (wait !== undefined) return awaitTask(context, { task, wait });
+      if (wait !== undefined) return (await import('./await-task.ts')).awaitTask(context, { task, wait });
       await context.output.show(toSubmittedId(task), () => task.taskId);
       return EXIT_CODES.ok;
     },

@@ -2,6 +2,7 @@ import { usageError } from '@reeve/command/cli-error';
 import { deadlineDuration, delayDuration, duration } from '@reeve/command/input/duration';
 import { memoryWithin } from '@reeve/command/input/memory';
 import { wholeNumber } from '@reeve/command/input/numbers';
+import { repeatable } from '@reeve/command/input/option-value';
 import { nameOption } from '@reeve/command/name-kinds';
 import type { SubmitOptions, TaskOptions } from '@reeve/sdk';
 import { TASK_OPTIONS } from '@reeve/sdk-core/options/task-options';
@@ -54,8 +55,13 @@ interface TaskFlags<Value> {
   readonly value: (raw: RawTaskOptions) => Value | undefined;
 }
 
-function flag<T>(names: string, description: string, parse?: (text: string, previous: T) => T): () => Option[] {
-  return () => [parse === undefined ? new Option(names, description) : new Option(names, description).argParser(parse)];
+/** A task option that takes the parsed value of one flag. */
+function flag<T = string>(names: string, description: string, parse?: (text: string, previous: T) => T): TaskFlags<T> {
+  const create = () => new Option(names, description);
+  return {
+    flags: () => [parse === undefined ? create() : create().argParser(parse)],
+    value: (raw) => raw[create().attributeName() as keyof RawTaskOptions] as T | undefined,
+  };
 }
 
 function parseShard(text: string): TaskOptions['shard'] {
@@ -70,139 +76,76 @@ const TASK_FLAGS = {
     flags: () => [nameOption('task_queue', '-q, --queue <name>', 'Queue to submit to (default: "default")')],
     value: (raw) => raw.queue,
   },
-  priority: {
-    flags: flag(
-      '--priority <number>',
-      `Priority from ${-PRIORITY_MAX} to ${PRIORITY_MAX}; higher goes first (default: 0)`,
-      wholeNumber({ min: -PRIORITY_MAX, max: PRIORITY_MAX }),
-    ),
-    value: (raw) => raw.priority,
-  },
-  fairnessKey: {
-    flags: flag('--fairness-key <tenant>', 'Tenant for fair scheduling; tenants share the slots by weight'),
-    value: (raw) => raw.fairnessKey,
-  },
-  delayMs: {
-    flags: flag('--delay <duration>', 'Delay before the task can start, such as 30s', delayDuration),
-    value: (raw) => raw.delay,
-  },
-  runAt: {
-    flags: flag('--run-at <time>', 'Earliest start, such as 2030-01-31T09:00:00+01:00'),
-    value: (raw) => raw.runAt,
-  },
-  timeoutMs: {
-    flags: flag('--timeout <duration>', 'Timeout per attempt (default: none)', duration),
-    value: (raw) => raw.timeout,
-  },
-  startWithinMs: {
-    flags: flag(
-      '--start-within <duration>',
-      'End as "expired" unless the task starts within this time after it is due',
-      deadlineDuration,
-    ),
-    value: (raw) => raw.startWithin,
-  },
-  deadlineMs: {
-    flags: flag(
-      '--deadline <duration>',
-      'Cancel the task unless it finishes within this time after it is due, retries included',
-      deadlineDuration,
-    ),
-    value: (raw) => raw.deadline,
-  },
-  retries: {
-    flags: flag(
-      '--retries <number>',
-      'Number of retries after a failure (default: 0)',
-      wholeNumber({ min: 0, max: RETRIES_MAX }),
-    ),
-    value: (raw) => raw.retries,
-  },
-  backoffMs: {
-    flags: flag('--backoff <duration>', 'Delay before the first retry; doubles each time (default: 1s)', duration),
-    value: (raw) => raw.backoff,
-  },
-  backoffMaxMs: {
-    flags: flag('--backoff-max <duration>', 'Maximum delay between retries (default: 1m)', duration),
-    value: (raw) => raw.backoffMax,
-  },
+  priority: flag(
+    '--priority <number>',
+    `Priority from ${-PRIORITY_MAX} to ${PRIORITY_MAX}; higher goes first (default: 0)`,
+    wholeNumber({ min: -PRIORITY_MAX, max: PRIORITY_MAX }),
+  ),
+  fairnessKey: flag('--fairness-key <tenant>', 'Tenant for fair scheduling; tenants share the slots by weight'),
+  delayMs: flag('--delay <duration>', 'Delay before the task can start, such as 30s', delayDuration),
+  runAt: flag('--run-at <time>', 'Earliest start, such as 2030-01-31T09:00:00+01:00'),
+  timeoutMs: flag('--timeout <duration>', 'Timeout per attempt (default: none)', duration),
+  startWithinMs: flag(
+    '--start-within <duration>',
+    'End as "expired" unless the task starts within this time after it is due',
+    deadlineDuration,
+  ),
+  deadlineMs: flag(
+    '--deadline <duration>',
+    'Cancel the task unless it finishes within this time after it is due, retries included',
+    deadlineDuration,
+  ),
+  retries: flag(
+    '--retries <number>',
+    'Number of retries after a failure (default: 0)',
+    wholeNumber({ min: 0, max: RETRIES_MAX }),
+  ),
+  backoffMs: flag('--backoff <duration>', 'Delay before the first retry; doubles each time (default: 1s)', duration),
+  backoffMaxMs: flag('--backoff-max <duration>', 'Maximum delay between retries (default: 1m)', duration),
   repeat: {
-    flags: flag('--once', 'Run at most once; the task ends as "lost" if its worker dies'),
+    ...flag('--once', 'Run at most once; the task ends as "lost" if its worker dies'),
     value: (raw) => (raw.once === true ? 'once' : undefined),
   },
-  on: {
-    flags: flag('--on <name=value>', 'Run only on workers with this label, such as zone=a (can be repeated)', addOnce),
-    value: (raw) => raw.on,
-  },
-  memoryMb: {
-    flags: flag(
-      '--memory <amount>',
-      'Run only on workers that offer this much memory per task, such as 2G',
-      memoryWithin({ min: 1, max: MEMORY_MB_MAX }),
-    ),
-    value: (raw) => raw.memory,
-  },
+  on: flag('--on <name=value>', 'Run only on workers with this label, such as zone=a (can be repeated)', addOnce),
+  memoryMb: flag(
+    '--memory <amount>',
+    'Run only on workers that offer this much memory per task, such as 2G',
+    memoryWithin({ min: 1, max: MEMORY_MB_MAX }),
+  ),
   needs: {
-    flags: flag(
+    ...flag(
       '--needs <name=amount>',
       'Resource to hold while the task runs, such as cpu=4, memory=16G or gpu=1 (can be repeated)',
       addNeed,
     ),
     value: (raw) => raw.needs && toGivenResources(raw.needs),
   },
-  shards: {
-    flags: flag(
-      '--shards <number>',
-      'Run once per shard; see context.shard, or REEVE_SHARD_INDEX and REEVE_SHARD_COUNT',
-      wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
-    ),
-    value: (raw) => raw.shards,
-  },
-  shard: {
-    flags: flag('--shard <index/count>', 'Run only one shard, such as 3/64; the index counts from 0', parseShard),
-    value: (raw) => raw.shard,
-  },
-  eachHost: {
-    flags: flag('--each-host', 'Run once on each host that has a suitable worker'),
-    value: (raw) => raw.eachHost,
-  },
-  parallel: {
-    flags: flag(
-      '--parallel <number>',
-      'Maximum number of shards or hosts that run concurrently (default: 100 shards, or all hosts)',
-      wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
-    ),
-    value: (raw) => raw.parallel,
-  },
-  tags: {
-    flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (can be repeated)', addTag),
-    value: (raw) => raw.tag,
-  },
-  sensitive: {
-    flags: flag(
-      '--sensitive <path>',
-      'Path in the payload and result that the console masks, such as user.email (can be repeated)',
-      (path, before: readonly string[] = []) => [...before, path],
-    ),
-    value: (raw) => raw.sensitive,
-  },
-  encryptionKeyId: {
-    flags: flag('--encryption-key-id <id>', 'Key that encrypts the task (default: $REEVE_ENCRYPTION_KEY_ID)'),
-    value: (raw) => raw.encryptionKeyId,
-  },
+  shards: flag(
+    '--shards <number>',
+    'Run once per shard; see context.shard, or REEVE_SHARD_INDEX and REEVE_SHARD_COUNT',
+    wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
+  ),
+  shard: flag('--shard <index/count>', 'Run only one shard, such as 3/64; the index counts from 0', parseShard),
+  eachHost: flag<true>('--each-host', 'Run once on each host that has a suitable worker'),
+  parallel: flag(
+    '--parallel <number>',
+    'Maximum number of shards or hosts that run concurrently (default: 100 shards, or all hosts)',
+    wholeNumber({ min: 1, max: FAN_OUT_ITEMS_MAX }),
+  ),
+  tags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (can be repeated)', addTag),
+  sensitive: flag(
+    '--sensitive <path>',
+    'Path in the payload and result that the console masks, such as user.email (can be repeated)',
+    repeatable(String),
+  ),
+  encryptionKeyId: flag('--encryption-key-id <id>', 'Key that encrypts the task (default: $REEVE_ENCRYPTION_KEY_ID)'),
   retain: { flags: () => [retainOption()], value: (raw) => raw.retain },
-  notify: {
-    flags: flag('--notify <url>', 'Signed webhook to call when the task finishes; requires a running console'),
-    value: (raw) => raw.notify,
-  },
-  keys: {
-    flags: flag(
-      '--key <family:value>',
-      'Concurrency key; tasks with the same "serial:…" key run one at a time (can be repeated, up to 4)',
-      (key, before: readonly string[] = []) => [...before, key],
-    ),
-    value: (raw) => raw.key,
-  },
+  notify: flag('--notify <url>', 'Signed webhook to call when the task finishes; requires a running console'),
+  keys: flag(
+    '--key <family:value>',
+    'Concurrency key; tasks with the same "serial:…" key run one at a time (can be repeated, up to 4)',
+    repeatable(String),
+  ),
   keepOrder: {
     flags: () => [
       new Option('--keep-order', 'Keep later tasks with the same "serial:…" key waiting during retries (default)'),
@@ -210,16 +153,10 @@ const TASK_FLAGS = {
     ],
     value: (raw) => raw.keepOrder,
   },
-  cost: {
-    flags: flag('--cost <key=number>', "Amount taken from the key's rate limit (default: 1; can be repeated)", addCost),
-    value: (raw) => raw.cost,
-  },
+  cost: flag('--cost <key=number>', "Amount taken from the key's rate limit (default: 1; can be repeated)", addCost),
   unique: { flags: uniqueFlags, value: toUniqueOptions },
   debounce: { flags: debounceFlags, value: toDebounceOptions },
-  id: {
-    flags: flag('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect'),
-    value: (raw) => raw.id,
-  },
+  id: flag('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect'),
   retryOf: {
     flags: () => [nameOption('task', '--retry-of <id>', 'Mark the task as an edited rerun of this task')],
     value: (raw) => raw.retryOf,

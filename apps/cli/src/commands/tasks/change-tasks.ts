@@ -1,7 +1,7 @@
 import { codeOf, ignoreCodes } from '@reeve/base';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
+import type { ExitCode } from '@reeve/command/exit-codes';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { moveTask } from '@reeve/operations/changes/move-task';
 import type { Reeve, RetryResult, ShareableTaskHandle, TaskHandle, TaskId } from '@reeve/sdk';
@@ -100,10 +100,7 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
 /** Builds the error for a task whose state does not allow the change. @throws ReeveError `task_unknown` */
 async function wrongStateError(task: TaskHandle, rule: string): Promise<CliError> {
   const { state } = await task.describe();
-  return new CliError(
-    { code: 'refused', exitCode: EXIT_CODES.refused, taskId: task.taskId },
-    `Task ${task.taskId} is ${state}: ${rule}`,
-  );
+  return new CliError({ code: 'refused', taskId: task.taskId }, `Task ${task.taskId} is ${state}: ${rule}`);
 }
 
 async function changeTasks(

@@ -1,11 +1,13 @@
 import { quote, usageError } from '@reeve/command/cli-error';
 import { queueName } from '@reeve/command/input/names';
+import { repeatable } from '@reeve/command/input/option-value';
 import { nameOption } from '@reeve/command/name-kinds';
 import type { FilterField, IndexFilter, Phase } from '@reeve/task-index';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 
 const TASK_STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
 const PHASES: readonly Phase[] = ['ready', 'delayed', 'retrying', 'sleeping'];
+const TIMES: readonly FilterField[] = ['since', 'until', 'finishedSince', 'finishedUntil'];
 
 /** Parsed filter options. Repeating an option matches any of its values. */
 export interface RawFilter {
@@ -123,32 +125,20 @@ export async function toFilter(raw: RawFilter, now: number = Date.now()): Promis
   ]);
   if (raw.search !== undefined && !isValidSearch(raw.search))
     throw usageError(`Invalid search ${quote(raw.search)}`, `Pass ${SEARCH_RULE}.`);
-  const parseTime = (name: 'since' | 'until' | 'finishedSince' | 'finishedUntil') => {
-    const text = raw[name];
-    if (text === undefined) return {};
+  const parseTime = (text: string) => {
     const span = parseSpan(text, { now, clocks: 'local' });
     if (span === undefined) throw usageError(`Invalid time ${quote(text)}`, `Examples: ${TIME_FORMS}.`);
-    return { [name]: span.from };
+    return span.from;
   };
-  const named = Object.fromEntries(given.map((name) => [name, raw[name]]));
+  const named = Object.fromEntries(
+    given.map((name) => [name, TIMES.includes(name) ? parseTime(String(raw[name])) : raw[name]]),
+  );
   const ids = {
     ...(raw.parent && { parent: raw.parent.map(taskIdOf) }),
     ...(raw.retryOf && { retryOf: raw.retryOf.map(taskIdOf) }),
   };
   const phase = raw.phase && { phase: { among: raw.phase, at: Date.now() } };
-  return {
-    ...named,
-    ...ids,
-    ...phase,
-    ...parseTime('since'),
-    ...parseTime('until'),
-    ...parseTime('finishedSince'),
-    ...parseTime('finishedUntil'),
-  };
-}
-
-function repeatable<T>(parse: (text: string) => T): (text: string, before?: readonly T[]) => readonly T[] {
-  return (text, before = []) => [...before, parse(text)];
+  return { ...named, ...ids, ...phase };
 }
 
 const addText = repeatable((text) => {

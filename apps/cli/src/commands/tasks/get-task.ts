@@ -1,6 +1,5 @@
 import { formatDuration } from '@reeve/base';
 import { type Context, withReeve } from '@reeve/command/context';
-import type { ExitCode } from '@reeve/command/exit-codes';
 import { type Detail, renderDetails } from '@reeve/command/output/details';
 import {
   describeBlob,
@@ -28,7 +27,7 @@ interface TaskDetails extends TaskReport {
 }
 
 /** `reeve tasks get`. */
-export async function getTask(context: Context, id: string): Promise<ExitCode | undefined> {
+export async function getTask(context: Context, id: string): Promise<void> {
   const { output, signal } = context;
   const taskId = taskIdOf(id);
   const [report, { entries: steps, signals }] = await withReeve(context, (reeve) => {
@@ -46,7 +45,6 @@ export async function getTask(context: Context, id: string): Promise<ExitCode | 
       steps.length === 0 ? [] : [renderSteps(steps, output, { now, isFinished: report.status !== undefined })];
     return [formatReport(details, output, now), ...table].join('\n\n');
   });
-  return undefined;
 }
 
 /** Formats the details of a task. */

@@ -7,7 +7,7 @@ export async function getValue(
   context: Context,
   id: string,
   part: Parameters<typeof readTaskValue>[2]['part'],
-): Promise<undefined> {
+): Promise<void> {
   const { output, signal } = context;
   const taskId = taskIdOf(id);
   const value = await withReeve(context, async (reeve) =>

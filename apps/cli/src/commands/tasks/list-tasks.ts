@@ -1,5 +1,4 @@
 import { type Context, withReeve } from '@reeve/command/context';
-import type { ExitCode } from '@reeve/command/exit-codes';
 import { ago, describeStatus, describeWork, paintState, tagsText } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Column, renderTable } from '@reeve/command/output/table';
@@ -19,7 +18,7 @@ const PAGE_MAX = 1_000;
 /** Maximum width of the payload, command and tags columns on a terminal. */
 const COLUMN_WIDTH_MAX = 40;
 
-export async function listTasks(context: Context, raw: RawList): Promise<ExitCode | undefined> {
+export async function listTasks(context: Context, raw: RawList): Promise<void> {
   const { output, signal } = context;
   const filter = (await toFilter(raw)) ?? {};
   let before = raw.before === undefined ? undefined : taskIdOf(raw.before);
@@ -35,10 +34,9 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
       await print(context, reeve, tasks);
       left -= tasks.length;
       before = next;
-      if (before === undefined) return undefined;
+      if (before === undefined) return;
     }
     output.note(output.colors.dim(`More tasks exist. Pass --before ${before}, or increase --limit.`));
-    return undefined;
   });
 }
 

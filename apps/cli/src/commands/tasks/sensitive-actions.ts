@@ -1,26 +1,24 @@
 import { quote, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { renderTable } from '@reeve/command/output/table';
+import type { Column } from '@reeve/command/output/table';
+import { showTable } from '@reeve/command/output/table';
 import { type DeclaredPaths, listSensitivePaths, unmaskPaths } from '@reeve/operations/sensitive-paths';
 import { Layout } from '@reeve/tasks';
 
 /** `reeve handlers sensitive`. */
-export async function listSensitive(context: Context): Promise<ExitCode> {
+export async function listSensitive(context: Context): Promise<void> {
   const { output, signal, settings } = context;
   const all = await withClient(context, (client) => listSensitivePaths(client, new Layout(settings.root), { signal }));
-  const columns = [
-    { head: 'HANDLER', text: ({ handler }: DeclaredPaths) => handler },
-    { head: 'PATHS', text: ({ paths }: DeclaredPaths) => paths.join(', ') },
+  const columns: readonly Column<DeclaredPaths>[] = [
+    { head: 'HANDLER', text: ({ handler }) => handler },
+    { head: 'PATHS', text: ({ paths }) => paths.join(', ') },
   ];
-  if (output.format === 'json') for (const declared of all) await output.json(declared);
-  else if (all.length > 0) await output.line(renderTable(columns, all, output));
-  else output.note('No worker has declared a sensitive path.');
-  return EXIT_CODES.ok;
+  await showTable(output, columns, all);
+  if (all.length === 0) output.note('No worker has declared a sensitive path.');
 }
 
 /** `reeve handlers unmask`. */
-export async function unmask(context: Context, handler: string, paths: readonly string[]): Promise<ExitCode> {
+export async function unmask(context: Context, handler: string, paths: readonly string[]): Promise<void> {
   const { output, signal } = context;
   const layout = new Layout(context.settings.root);
   const unknown = await withClient(context, (client) => unmaskPaths(client, layout, { handler, paths, signal }));
@@ -30,5 +28,4 @@ export async function unmask(context: Context, handler: string, paths: readonly 
       'List the paths with "reeve handlers sensitive".',
     );
   await output.show({ handler, paths, done: 'unmasked' }, () => `${handler}  unmasked ${paths.join(', ')}`);
-  return EXIT_CODES.ok;
 }

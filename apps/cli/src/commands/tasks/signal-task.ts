@@ -1,5 +1,4 @@
 import { type Context, withReeve } from '@reeve/command/context';
-import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { readPayload } from '@reeve/command/input/json-input';
 import { localIdentity } from '@reeve/command/input/local-identity';
 import { withSender } from '@reeve/sdk/following';
@@ -18,7 +17,7 @@ export async function signalTask(
   context: Context,
   { id, name }: { readonly id: string; readonly name: string },
   raw: RawSignal,
-): Promise<ExitCode> {
+): Promise<void> {
   const { output, signal } = context;
   const taskId = taskIdOf(id);
   const payload = raw.payload === undefined ? undefined : await readPayload(raw.payload, process.stdin);
@@ -32,12 +31,11 @@ export async function signalTask(
     await output.show({ taskId, name, duplicate }, () =>
       duplicate ? `${taskId}  already received signal ${name} with this id` : `${taskId}  sent signal ${name}`,
     );
-    if (duplicate || raw.wait !== undefined) return EXIT_CODES.ok;
+    if (duplicate || raw.wait !== undefined) return;
     const awaited = assignment === undefined ? retry?.suspended?.signals : undefined;
     const isNested = waits.some(({ signals }) => signals.includes(name));
     if (awaited !== undefined && !awaited.includes(name) && !isNested) {
       output.note(`The task waits for ${awaited.join(' or ')}, not for ${name}. The signal is kept for a later wait.`);
     }
-    return EXIT_CODES.ok;
   });
 }

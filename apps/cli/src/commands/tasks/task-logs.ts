@@ -97,7 +97,7 @@ class TaskLogView {
 }
 
 function noSuchAttempt(taskId: string, started: number): CliError {
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, taskId } as const;
+  const facts = { code: 'not_found', taskId } as const;
   return new CliError(facts, `Attempt not found: task ${taskId} has had ${count(started, 'attempt')}`);
 }
 

@@ -1,6 +1,13 @@
 import { type Context, withReeve } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { describeProgress, describeState, describeStatus, inOneLine, paintState } from '@reeve/command/output/format';
+import {
+  describeProgress,
+  describeState,
+  describeStatus,
+  formatClock,
+  inOneLine,
+  paintState,
+} from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import type { PublishedChange, Reeve, TaskChange, TaskId, TaskReport } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
@@ -104,6 +111,5 @@ function describeChange(change: Change, { colors }: Output): ChangeText {
 }
 
 function formatLine({ at, taskId, what, note }: ChangeText & { readonly at: number; readonly taskId: TaskId }): string {
-  const time = new Date(at).toTimeString().slice(0, 8);
-  return `${time}  ${taskId}  ${what}${note === '' ? '' : `  ${note}`}`;
+  return `${formatClock(at)}  ${taskId}  ${what}${note === '' ? '' : `  ${note}`}`;
 }

@@ -59,18 +59,17 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
   );
 }
 
-export async function getWorkflow(context: Context, id: string): Promise<ExitCode> {
+export async function getWorkflow(context: Context, id: string): Promise<void> {
   const { output, signal } = context;
   const report = await withReeve(context, (reeve) => reeve.workflows.get(id, { signal }));
   await output.show(report, () => formatWorkflow(report, output));
-  return EXIT_CODES.ok;
 }
 
 export async function retryWorkflow(
   context: Context,
   id: string,
   { file, dryRun, ...flags }: RawRetryWorkflow,
-): Promise<ExitCode> {
+): Promise<void> {
   const { output, signal } = context;
   // The name of the file does not matter, because the workflow keeps its own.
   const { workflow } =
@@ -79,7 +78,6 @@ export async function retryWorkflow(
   const result: RetryResult = await withReeve(context, (reeve) => reeve.workflows.retry(id, options));
   const [done, head] = dryRun ? ['can be retried', `${id} can be retried`] : ['waiting again', `Retrying ${id}`];
   await output.show({ ...result, done }, () => head + formatRetryPlan(result));
-  return EXIT_CODES.ok;
 }
 
 function formatWorkflow({ name, task, steps }: WorkflowReport, output: Output): string {

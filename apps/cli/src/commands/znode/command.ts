@@ -1,15 +1,11 @@
 import { duration, sessionDuration } from '@reeve/command/input/duration';
 import { wholeNumber } from '@reeve/command/input/numbers';
-import { nameArgument, nameOption } from '@reeve/command/name-kinds';
-import { withSettings } from '@reeve/command/settings';
-import { type Command, Option } from 'commander';
+import { nameArgument } from '@reeve/command/name-kinds';
+import { Option } from 'commander';
 import { addAcl } from '../../input/access-list.ts';
 import { CONFLICT_CHOICES } from '../../znodes/conflict-choice.ts';
-import { type Act, examples } from '../action.ts';
-import type { RawGet, RawLs, RawTree } from './read.ts';
-import type { RawExport, RawImport } from './transfer.ts';
-import type { RawWatch } from './watch.ts';
-import type { RawCreate, RawDelete, RawSet } from './write.ts';
+import type { CliCommand } from '../action.ts';
+import type { RawCreate, RawSet } from './write.ts';
 
 const LINES_DEFAULT = 1_000;
 const version = wholeNumber({ min: 0, max: 0x7fffffff });
@@ -17,81 +13,58 @@ const depth = wholeNumber({ min: 0, max: 10_000 });
 const lines = wholeNumber({ min: 1, max: 10_000_000 });
 const DATA_ARGUMENT = 'Data: literal text, @FILE, or - for standard input';
 
-export function addZnode(program: Command, act: Act, line?: readonly string[]): void {
+export function addZnode(program: CliCommand): void {
   const znode = program
     .command('znode')
     .summary('Read, write and watch znodes')
     .description('Read, write and watch znodes. Paths are absolute and ignore --root.');
-  addLs(znode, act);
-  addGet(znode, act);
-  addTree(znode, act);
-  addCreate(znode, act, line);
-  addSet(znode, act);
-  addDelete(znode, act);
-  addWatch(znode, act);
-  addExport(znode, act);
-  addImport(znode, act);
+  addReadCommands(znode);
+  addWriteCommands(znode);
+  addWatch(znode);
+  addTransferCommands(znode);
 }
 
-function addLs(znode: Command, act: Act): void {
-  const command = znode
+function addReadCommands(znode: CliCommand): void {
+  znode
     .command('ls')
     .summary('List the children of a znode')
     .description('List the children of a znode, sorted by name.')
     .addArgument(nameArgument('znode', '[path]', 'Znode path').default('/'))
-    .option('-l, --long', 'Show size, child count, version, modification time and owner');
-  withSettings(command)
-    .addHelpText('after', examples('reeve znode ls', 'reeve znode ls -l /shop/tills'))
-    .action((path: string, raw: RawLs, self: Command) =>
-      act(self, async (context) => (await import('./read.ts')).listZnodes(context, path, raw)),
-    );
-}
-
-function addGet(znode: Command, act: Act): void {
-  const command = znode
+    .option('-l, --long', 'Show size, child count, version, modification time and owner')
+    .examples('reeve znode ls', 'reeve znode ls -l /shop/tills')
+    .load(async () => (await import('./read.ts')).listZnodes);
+  znode
     .command('get')
     .summary('Print the data of a znode')
     .description('Print the raw data of a znode.')
-    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
-    .option('--stat', 'Print the metadata and ACL instead');
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve znode get /shop/limits',
-        'reeve znode get --stat /shop/limits',
-        'reeve znode get --json /shop/limits',
-      ),
+    .nameArgument('znode', '<path>', 'Znode path')
+    .option('--stat', 'Print the metadata and ACL instead')
+    .examples(
+      'reeve znode get /shop/limits',
+      'reeve znode get --stat /shop/limits',
+      'reeve znode get --json /shop/limits',
     )
-    .action((path: string, raw: RawGet, self: Command) =>
-      act(self, async (context) => (await import('./read.ts')).getZnode(context, path, raw)),
-    );
-}
-
-function addTree(znode: Command, act: Act): void {
-  const command = znode
+    .load(async () => (await import('./read.ts')).getZnode);
+  znode
     .command('tree')
     .summary('Print a subtree')
     .description('Print a znode and its descendants as a tree, with sizes.')
     .addArgument(nameArgument('znode', '[path]', 'Znode path').default('/'))
     .option('-d, --depth <levels>', 'Maximum depth', depth)
-    .option('-n, --limit <number>', 'Maximum number of znodes to print', lines, LINES_DEFAULT);
-  withSettings(command)
-    .addHelpText('after', examples('reeve znode tree /shop', 'reeve znode tree --depth 1'))
-    .action((path: string, raw: RawTree, self: Command) =>
-      act(self, async (context) => (await import('./read.ts')).drawTree(context, path, raw)),
-    );
+    .option('-n, --limit <number>', 'Maximum number of znodes to print', lines, LINES_DEFAULT)
+    .examples('reeve znode tree /shop', 'reeve znode tree --depth 1')
+    .load(async () => (await import('./read.ts')).drawTree);
 }
 
-function addCreate(znode: Command, act: Act, line: readonly string[] | undefined): void {
-  const command = znode
+function addWriteCommands(znode: CliCommand): void {
+  znode
     .command('create')
     .summary('Create a znode')
     .description(
       'Create a znode and print its path. An ephemeral znode exists while the command after "--" runs, or with ' +
         '--hold until interrupted. The command receives the path in REEVE_ZNODE.',
     )
-    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
+    .nameArgument('znode', '<path>', 'Znode path')
     .argument('[data]', DATA_ARGUMENT)
     .option('-p, --parents', 'Create missing parents')
     .option('-s, --sequential', 'Append a sequence number to the name')
@@ -108,79 +81,59 @@ function addCreate(znode: Command, act: Act, line: readonly string[] | undefined
       'Delete the znode once it has no children and has not been modified for this long',
       duration,
     )
-    .option('--acl <entry>', 'ACL entry as scheme:id:perms (can be repeated; default: world:anyone:rwcda)', addAcl);
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples(
-        'reeve znode create --parents /shop/limits \'{"max": 3}\'',
-        'reeve znode create --sequential /shop/orders/order- @order.json',
-        'reeve znode create --ephemeral /shop/tills/4 open -- ./till.sh',
-      ),
+    .option('--acl <entry>', 'ACL entry as scheme:id:perms (can be repeated; default: world:anyone:rwcda)', addAcl)
+    .examples(
+      'reeve znode create --parents /shop/limits \'{"max": 3}\'',
+      'reeve znode create --sequential /shop/orders/order- @order.json',
+      'reeve znode create --ephemeral /shop/tills/4 open -- ./till.sh',
     )
-    .action((path: string, argument: string | undefined, raw: RawCreate, self: Command) =>
-      act(self, async (context) => (await import('./write.ts')).createZnode(context, { path, argument, raw, line })),
+    .run(async (context, path: string, argument: string | undefined, raw: RawCreate) =>
+      (await import('./write.ts')).createZnode(context, { path, argument, raw, line: context.line }),
     );
-}
-
-function addSet(znode: Command, act: Act): void {
-  const command = znode
+  znode
     .command('set')
     .summary('Set the data of a znode')
     .description('Set the data of a znode.')
-    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
+    .nameArgument('znode', '<path>', 'Znode path')
     .argument('<data>', DATA_ARGUMENT)
     .option('--version <number>', 'Fail unless the znode has this version', version)
-    .option('--create', 'Create the znode and its parents if they are missing');
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples('reeve znode set /shop/limits \'{"max": 4}\'', 'reeve znode set /shop/logo - < logo.png'),
-    )
-    .action((path: string, data: string, raw: RawSet, self: Command) =>
-      act(self, async (context) => (await import('./write.ts')).setZnode(context, [path, data], raw)),
+    .option('--create', 'Create the znode and its parents if they are missing')
+    .examples('reeve znode set /shop/limits \'{"max": 4}\'', 'reeve znode set /shop/logo - < logo.png')
+    .run(async (context, path: string, data: string, raw: RawSet) =>
+      (await import('./write.ts')).setZnode(context, [path, data], raw),
     );
-}
-
-function addDelete(znode: Command, act: Act): void {
-  const command = znode
+  znode
     .command('delete')
     .summary('Delete a znode or subtree')
     .description('Delete a znode, or a subtree with --recursive. Does not ask for confirmation.')
-    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
+    .nameArgument('znode', '<path>', 'Znode path')
     .option('-r, --recursive', 'Also delete all descendants, deepest first; not atomic')
-    .option('--version <number>', 'Fail unless the znode has this version', version);
-  withSettings(command)
-    .addHelpText('after', examples('reeve znode delete /shop/limits', 'reeve znode delete --recursive /shop'))
-    .action((path: string, raw: RawDelete, self: Command) =>
-      act(self, async (context) => (await import('./write.ts')).deleteZnode(context, path, raw)),
-    );
+    .option('--version <number>', 'Fail unless the znode has this version', version)
+    .examples('reeve znode delete /shop/limits', 'reeve znode delete --recursive /shop')
+    .load(async () => (await import('./write.ts')).deleteZnode);
 }
 
-function addWatch(znode: Command, act: Act): void {
-  const command = znode
+function addWatch(znode: CliCommand): void {
+  znode
     .command('watch')
     .summary('Watch a subtree for changes')
     .description(
       'Print changes to a znode and its descendants: + created, * modified, - deleted. Reconnects automatically ' +
         'and reports missed changes. Rapid changes to one znode may be merged.',
     )
-    .addArgument(nameArgument('znode', '<path>', 'Znode path; it does not have to exist'))
+    .nameArgument('znode', '<path>', 'Znode path; it does not have to exist')
     .option('-d, --depth <levels>', 'Maximum depth; 0 watches only the znode itself', depth)
     .option('--data', 'Also print znode data')
     .option('--names', 'Track only names, for large trees; modifications missed while disconnected are not reported')
     .option('--initial', 'Print the existing znodes first')
     .option('-n, --count <number>', 'Exit after this many changes', lines)
-    .option('--timeout <duration>', 'Exit with 124 after this time', duration);
-  withSettings(command)
-    .addHelpText('after', examples('reeve znode watch /shop', 'reeve znode watch --depth 0 --count 1 /shop/limits'))
-    .action((path: string, raw: RawWatch, self: Command) =>
-      act(self, async (context) => (await import('./watch.ts')).watchZnodes(context, path, raw)),
-    );
+    .option('--timeout <duration>', 'Exit with 124 after this time', duration)
+    .examples('reeve znode watch /shop', 'reeve znode watch --depth 0 --count 1 /shop/limits')
+    .load(async () => (await import('./watch.ts')).watchZnodes);
 }
 
-function addExport(znode: Command, act: Act): void {
-  const command = znode
+function addTransferCommands(znode: CliCommand): void {
+  znode
     .command('export')
     .summary('Export a subtree as NDJSON')
     .description(
@@ -188,39 +141,24 @@ function addExport(znode: Command, act: Act): void {
         'ephemeral znodes and does not preserve sequence counters, containers or TTLs; for those, use "reeve ' +
         'migrate" or "reeve coordinator backup".',
     )
-    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
-    .option('-o, --out <file>', 'Write to this file atomically');
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples('reeve znode export /shop > shop.jsonl', 'reeve znode export /shop --out shop.jsonl'),
-    )
-    .action((path: string, raw: RawExport, self: Command) =>
-      act(self, async (context) => (await import('./transfer.ts')).exportZnodes(context, path, raw)),
-    );
-}
-
-function addImport(znode: Command, act: Act): void {
-  const command = znode
+    .nameArgument('znode', '<path>', 'Znode path')
+    .option('-o, --out <file>', 'Write to this file atomically')
+    .examples('reeve znode export /shop > shop.jsonl', 'reeve znode export /shop --out shop.jsonl')
+    .load(async () => (await import('./transfer.ts')).exportZnodes);
+  znode
     .command('import')
     .summary('Import an exported subtree')
     .description(
       'Create the znodes in an export. Identical znodes are skipped, so running the import again resumes it.',
     )
     .argument('<file>', 'Output of "reeve znode export", or - for standard input')
-    .addOption(nameOption('znode', '--into <path>', 'Destination path (default: the exported path)'))
+    .nameOption('znode', '--into <path>', 'Destination path (default: the exported path)')
     .addOption(
       new Option('--conflicts <choice>', 'How to handle existing znodes that differ')
         .choices(CONFLICT_CHOICES)
         .default('refuse', 'refuse, before writing anything'),
     )
-    .option('--dry-run', 'Show the changes without writing');
-  withSettings(command)
-    .addHelpText(
-      'after',
-      examples('reeve znode import shop.jsonl --dry-run', 'reeve znode import shop.jsonl --into /copy'),
-    )
-    .action((file: string, raw: RawImport, self: Command) =>
-      act(self, async (context) => (await import('./transfer.ts')).importZnodes(context, file, raw)),
-    );
+    .option('--dry-run', 'Show the changes without writing')
+    .examples('reeve znode import shop.jsonl --dry-run', 'reeve znode import shop.jsonl --into /copy')
+    .load(async () => (await import('./transfer.ts')).importZnodes);
 }

@@ -1,7 +1,6 @@
-import { codeOf } from '@reeve/base';
+import { fallBackOn } from '@reeve/base';
 import type { Client, Stat } from '@reeve/client';
 import { type Context, withClient } from '@reeve/command/context';
-import type { ExitCode } from '@reeve/command/exit-codes';
 import { renderDetails } from '@reeve/command/output/details';
 import { count, formatTime } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
@@ -22,7 +21,7 @@ export interface RawLs {
   readonly long?: true;
 }
 
-export async function listZnodes(context: Context, text: string, { long }: RawLs): Promise<ExitCode | undefined> {
+export async function listZnodes(context: Context, text: string, { long }: RawLs): Promise<void> {
   const path = znodePath(text);
   const { output, signal } = context;
   await withZnodeClient(context, async (client) => {
@@ -43,7 +42,6 @@ export async function listZnodes(context: Context, text: string, { long }: RawLs
     }
     if (rows.length > 0) await output.line(renderTable(columns(output, Date.now()), rows, output));
   });
-  return undefined;
 }
 
 interface Row {
@@ -67,11 +65,7 @@ export interface RawGet {
   readonly stat?: true;
 }
 
-export async function getZnode(
-  context: Context,
-  text: string,
-  { stat: isStat }: RawGet,
-): Promise<ExitCode | undefined> {
+export async function getZnode(context: Context, text: string, { stat: isStat }: RawGet): Promise<void> {
   const path = znodePath(text);
   const { output, signal } = context;
   await withZnodeClient(context, async (client) => {
@@ -81,17 +75,11 @@ export async function getZnode(
     const acl = await readAcl(client, path, signal);
     return output.line(renderDetails(statDetails(stat, acl, Date.now()), output));
   });
-  return undefined;
 }
 
 /** Returns undefined without permission: read access to a znode does not always include its ACL. */
 async function readAcl(client: Client, path: string, signal: AbortSignal) {
-  try {
-    return (await client.getAcl(path, { signal })).acl;
-  } catch (error) {
-    if (codeOf(error) === 'no_auth') return undefined;
-    throw error;
-  }
+  return (await client.getAcl(path, { signal }).catch(fallBackOn('no_auth', undefined)))?.acl;
 }
 
 /** Parsed options of `reeve znode tree`. */
@@ -100,11 +88,7 @@ export interface RawTree {
   readonly limit: number;
 }
 
-export async function drawTree(
-  context: Context,
-  text: string,
-  { depth, limit }: RawTree,
-): Promise<ExitCode | undefined> {
+export async function drawTree(context: Context, text: string, { depth, limit }: RawTree): Promise<void> {
   const root = znodePath(text);
   const { output, signal } = context;
   await withZnodeClient(context, async (client) => {
@@ -120,7 +104,6 @@ export async function drawTree(
     }
     if (drawn === 0) throw new ZnodeError({ code: 'no_node', path: root }, `Znode ${root} not found`);
   });
-  return undefined;
 }
 
 function treeLine({ path, level, lasts, stat, below }: Visited, root: string, { colors }: Output): string {

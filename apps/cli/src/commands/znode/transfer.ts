@@ -32,7 +32,6 @@ import { withZnodeClient } from './read.ts';
 
 /** The server's own subtree, which is not exported. */
 const SYSTEM_ZNODES: ReadonlySet<string> = new Set(['zookeeper']);
-/** Maximum number of conflicts to list. */
 
 /** Parsed options of `reeve znode export`. */
 export interface RawExport {

@@ -2,7 +2,7 @@ import { timeoutSignal } from '@reeve/base/timers';
 import { usageError } from '@reeve/command/cli-error';
 import { type Context, openClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
-import { count } from '@reeve/command/output/format';
+import { count, formatClock } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';
 import { type Change, Changes } from '../../znodes/changes.ts';
 import { dataLine, toDataText } from '../../znodes/data-text.ts';
@@ -70,6 +70,6 @@ async function printChange(output: Output, change: Exclude<Change, WatchState>, 
   await output.show({ kind, path, at, ...facts }, () => {
     const paint = { created: output.colors.green, changed: output.colors.yellow, deleted: output.colors.red }[kind];
     const shown = data && znode !== undefined ? `  ${dataLine(znode.data)}` : '';
-    return `${new Date(at).toTimeString().slice(0, 8)}  ${paint(`${MARKS[kind]} ${path}`)}${shown}`;
+    return `${formatClock(at)}  ${paint(`${MARKS[kind]} ${path}`)}${shown}`;
   });
 }

@@ -4,6 +4,7 @@ import { CliError, usageError } from '@reeve/command/cli-error';
 import { type Context, withClient } from '@reeve/command/context';
 import { EXIT_CODES, type ExitCode } from '@reeve/command/exit-codes';
 import { count } from '@reeve/command/output/format';
+import { untilAborted } from '@reeve/command/processes/interruptible';
 import { ensurePath, retrying } from '@reeve/recipes';
 import { parentPath } from '@reeve/wire';
 import { readBytes } from '../../input/bytes-input.ts';
@@ -12,7 +13,7 @@ import { printRoleHint } from '../../role-hint.ts';
 import { inOrder } from '../../znodes/in-order.ts';
 import { walk } from '../../znodes/walk.ts';
 import { about, ZnodeError } from '../../znodes/znode-error.ts';
-import { znodePath } from '../../znodes/znode-path.ts';
+import { groupByDepth, znodePath } from '../../znodes/znode-path.ts';
 import { withZnodeClient } from './read.ts';
 
 /** Grace period for the user command after its ephemeral znode is lost. */
@@ -26,7 +27,7 @@ export interface RawSet {
   readonly create?: true;
 }
 
-export async function setZnode(context: Context, [text, argument]: [string, string], raw: RawSet): Promise<undefined> {
+export async function setZnode(context: Context, [text, argument]: [string, string], raw: RawSet): Promise<void> {
   const path = znodePath(text);
   if (raw.create && raw.version !== undefined) throw usageError('--create cannot be combined with --version');
   const { output, signal } = context;
@@ -140,7 +141,7 @@ async function holdEphemeral({ stop, output }: Context, { client, path, line }: 
 
 async function holdUntilStopped(over: AbortSignal, path: string, output: Context['output']): Promise<ExitCode> {
   output.note(output.colors.dim(`Holding ${path}. Press Ctrl-C to release it.`));
-  if (!over.aborted) await new Promise((resolve) => over.addEventListener('abort', resolve, { once: true }));
+  await untilAborted(over);
   return EXIT_CODES.ok;
 }
 
@@ -221,7 +222,7 @@ class TreeDeletion {
       this.#kept.clear();
       const paths = await this.#list();
       if (paths.length === 0 && pass === 1) await about(this.#root, this.#client.getData(this.#root));
-      for (const level of groupByDepth(paths)) await this.#deleteAll(level, version);
+      for (const level of groupByDepth(paths, (path) => path).toReversed()) await this.#deleteAll(level, version);
       // Another pass only helps if children were added concurrently.
       if (![...this.#kept.values()].includes('not_empty') || this.#isRefused()) break;
     }
@@ -268,15 +269,3 @@ class TreeDeletion {
 }
 
 const refusals: ReadonlySet<string> = new Set(['not_empty', 'no_auth', 'bad_version']);
-
-/** Groups paths by depth, deepest first. */
-function groupByDepth(paths: readonly string[]): readonly (readonly string[])[] {
-  const levels: string[][] = [];
-  for (const path of paths) {
-    const depth = path.split('/').length;
-    const level = levels[depth];
-    if (level === undefined) levels[depth] = [path];
-    else level.push(path);
-  }
-  return levels.filter((level) => level !== undefined).reverse();
-}

@@ -11,7 +11,7 @@ const SPREAD_MS = 500;
 const SCOPES_MAX = 100;
 
 /** The fields of a report that change over time. */
-export type Applied = Pick<FollowerRecord, 'applied' | 'rollouts'>;
+type Applied = Pick<FollowerRecord, 'applied' | 'rollouts'>;
 
 /** Reports a follower's applied versions in an ephemeral znode, shortly after each change. */
 export class FollowerReport {

@@ -50,6 +50,9 @@ const SLOW_LINKS = 'test/e2e/replication/slow-links.soak.test.ts';
 /** Slow installations: with pnpm, from git, and with the Dockerfile. */
 const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.test.ts'];
 
+/** Needs a registry that serves signatures, so it has its own stage. */
+const PNPM_GIT = 'test/package/pnpm-git.test.ts';
+
 /** Slow tests of other projects' clients and servers, and of the Python and Go workers. */
 const THIRD_PARTY = [
   ...[
@@ -267,12 +270,13 @@ export default {
     defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE, ...DETAILS]),
     defineProject('promises', ['test/promises/**/*.test.ts'], [SOAK, ...DETAILS]),
     defineProject('interop', ['test/interop/**/*.test.ts'], [SOAK, ...THIRD_PARTY, ...DETAILS]),
-    defineProject('package', ['test/package/**/*.test.ts'], [SOAK, ...INSTALLERS]),
+    defineProject('package', ['test/package/**/*.test.ts'], [SOAK, ...INSTALLERS, PNPM_GIT]),
     // npm run test:long adds
     defineProject('details', [...DETAILS, ...SERVICE_DETAILS]),
     defineProject('reverts', [REVERTS, RETIMED_PLANS]),
     defineProject('third-party', THIRD_PARTY),
     defineProject('installers', INSTALLERS),
+    defineProject('pnpm-git', [PNPM_GIT]),
     defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], [SLOW_LINKS]),
     defineProject('slow-links', [SLOW_LINKS], []),
   ],

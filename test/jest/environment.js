@@ -9,7 +9,7 @@ import './code-cache.js';
 const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
 
 /** These projects download packages, so their processes may need the machine's extra certificates. */
-const ONLINE_PROJECTS = ['package', 'installers', 'soak', 'third-party'];
+const ONLINE_PROJECTS = ['package', 'installers', 'pnpm-git', 'soak', 'third-party'];
 const { NODE_EXTRA_CA_CERTS } = process.env;
 
 // Tests and their processes must not find the developer's AWS account, the instance metadata service, or any AWS host.

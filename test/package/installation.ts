@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 
 /** The checkout. */
@@ -8,6 +8,8 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** An installation may download and build hundreds of packages. */
 export const INSTALL_MS_MAX = 600_000;
+
+export const PNPM_ADD = ['npx', '-y', 'pnpm@12.32.0', 'add', '--prefer-offline'];
 
 /** The exit code and output of a command. */
 export interface Ended {
@@ -62,6 +64,18 @@ export class Installation {
     this.#env.REEVE_CONNECT = /up at (\S+):/.exec(up.stdout)?.[1] ?? '';
     return up;
   }
+
+  /** Starts `reeve up`, and returns the output of a task that prints "hello". */
+  async sayHello(): Promise<string> {
+    await this.up();
+    return this.succeed('npx', 'reeve', 'submit', '--wait', '--', 'echo', 'hello');
+  }
+}
+
+/** Returns a git URL for the checkout's HEAD. */
+export async function findGitUrl(): Promise<string> {
+  const head = await new Installation().succeed('git', '-C', ROOT, 'rev-parse', 'HEAD');
+  return `git+${pathToFileURL(ROOT.replace(/\/$/, '')).href}#${head.trim()}`;
 }
 
 function asUser(argv: readonly string[]): readonly string[] {

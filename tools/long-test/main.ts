@@ -1,7 +1,7 @@
 // `npm run test:long`: runs everything that CI leaves out, with a random seed.
 import { parseArgs } from 'node:util';
 import { createRunner, print } from './processes.ts';
-import { formatSummary, runStages } from './run-stages.ts';
+import { formatSummary, runStage, type StageResult } from './run-stages.ts';
 import { chooseSeed, RUNS_DEFAULT, refuse, WHOLE_NUMBER } from './settings.ts';
 import { listStages, SETUP, type Stage } from './stages.ts';
 
@@ -39,7 +39,8 @@ if (help) print(formatUsage(stages));
 else {
   print(`Seed: ${seed}`);
   const selected = stages.filter(({ name }) => names.length === 0 || names.includes(name));
-  const results = await runStages([SETUP, ...selected], createRunner(seed));
+  const results: StageResult[] = [];
+  for (const stage of [SETUP, ...selected]) results.push(await runStage(stage, createRunner(seed)));
   print(`\n${formatSummary(results, seed)}`);
-  process.exitCode = results.every(({ hasPassed }) => hasPassed) ? 0 : 1;
+  process.exitCode = results.some(({ outcome }) => outcome === 'failed') ? 1 : 0;
 }

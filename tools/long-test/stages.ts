@@ -1,8 +1,22 @@
+import {
+  checkDebian,
+  checkPackages,
+  checkPrograms,
+  checkPython,
+  checkRoot,
+  checkSignatures,
+  type Precondition,
+} from './preconditions.ts';
+
 /** A part of the long test. Its commands run in parallel. */
 export interface Stage {
   readonly name: string;
   readonly description: string;
   readonly commands: readonly (readonly string[])[];
+  /** Without these, the stage is skipped. */
+  readonly needs?: readonly Precondition[];
+  /** Without these, some tests skip themselves, so the stage cannot pass in full. */
+  readonly someTestsNeed?: readonly Precondition[];
 }
 
 interface StageOptions {
@@ -34,6 +48,8 @@ export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
       name: 'details',
       description: 'The slow end-to-end tests: browser pages, fleets, deployments and recipes',
       commands: [jest('--selectProjects', 'details')],
+      needs: [checkPackages],
+      someTestsNeed: [checkPrograms, checkRoot],
     },
     {
       name: 'slow-links',
@@ -45,21 +61,32 @@ export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
       name: 'third-party',
       description: "Other projects' clients and test suites, on Reeve and on Apache ZooKeeper",
       commands: [jest('--selectProjects', 'third-party')],
+      needs: [checkDebian, checkPackages],
+      someTestsNeed: [checkPrograms, checkRoot],
     },
     {
       name: 'soak',
       description: 'Fuzzing, chaos and operating procedures with real processes',
       commands: [jest('--selectProjects', 'soak')],
+      needs: [checkPackages],
+      someTestsNeed: [checkPrograms, checkRoot],
     },
     {
       name: 'installers',
-      description: 'Installation with pnpm, from a git URL, and by the Dockerfile',
+      description: 'Installation with pnpm, with npm from a git URL, and by the Dockerfile',
       commands: [jest('--selectProjects', 'installers')],
+    },
+    {
+      name: 'pnpm-git',
+      description: 'Installation with pnpm from a git URL',
+      commands: [jest('--selectProjects', 'pnpm-git')],
+      needs: [checkSignatures],
     },
     {
       name: 'python',
       description: 'All tests of the Python SDK, on the oldest and the newest Python that it supports',
       commands: [['bash', '.ci/check-python', 'long']],
+      needs: [checkPython],
     },
     {
       name: 'properties',

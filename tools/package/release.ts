@@ -10,7 +10,7 @@ import { listStages } from '../long-test/stages.ts';
 import { ROOT } from './entries.ts';
 import { pack } from './pack.ts';
 import { PackageError } from './package-error.ts';
-import { type Progress, resume, runChecks } from './release-checks.ts';
+import { formatSkipped, type Progress, resume, runChecks } from './release-checks.ts';
 
 const FOLDER = join(ROOT, 'release');
 const PROGRESS = join(FOLDER, 'checks.json');
@@ -59,6 +59,8 @@ const digest = createHash('sha256').update(readFileSync(tarball)).digest('hex');
 process.stdout.write(`
 ${tarball}
 sha256 ${digest}
+
+${formatSkipped(results)}
 
 Nothing is published. When you want to:
   git tag v${version} && git push origin v${version}

@@ -1,14 +1,19 @@
 import { expect, test } from '@jest/globals';
-import { type Progress, resume, runChecks } from '../package/release-checks.ts';
+import type { Stage } from '../long-test/stages.ts';
+import { formatSkipped, type Progress, resume, runChecks } from '../package/release-checks.ts';
 
 const RELEASE = { commit: 'abc', node: 'v26.0.0', seed: 7 };
-const LONG_TEST = ['first', 'second', 'third'].map((name) => ({ name, description: '', commands: [[name]] }));
+const LONG_TEST: readonly Stage[] = ['first', 'second', 'third'].map((name) => ({
+  name,
+  description: '',
+  commands: [[name]],
+}));
 
 /** Runs a release in which one command may fail. It returns the stages that it ran, and the progress that it saved last. */
-async function release(saved: Progress | undefined, failing?: string) {
+async function release(saved: Progress | undefined, failing?: string, longTest: readonly Stage[] = LONG_TEST) {
   const start = resume(RELEASE, saved);
   let last = start;
-  const { hasPassed } = await runChecks(LONG_TEST, start, {
+  const { hasPassed } = await runChecks(longTest, start, {
     run: async ([program]) => program !== failing,
     print: () => {},
     now: () => 0,
@@ -31,7 +36,25 @@ test('a release stops at a failed stage, and the next one continues there and ke
   expect(failed).toMatchObject({ hasPassed: false, ran: ['ci', 'setup', 'first', 'second'] });
   const next = await release(failed.saved);
   expect(next).toMatchObject({ hasPassed: true, ran: ['setup', 'second', 'third', 'build'] });
-  expect(next.saved.results.filter(({ hasPassed }) => !hasPassed)).toMatchObject([{ name: 'second' }]);
+  expect(next.saved.results.filter(({ outcome }) => outcome === 'failed')).toMatchObject([{ name: 'second' }]);
+});
+
+test('a release continues after skipped stages, names them, and checks a skipped one again', async () => {
+  const [first, second, third] = LONG_TEST as [Stage, Stage, Stage];
+  const limited = [
+    { ...first, needs: [async () => 'no signatures'] },
+    { ...second, someTestsNeed: [async () => 'no browser'] },
+    third,
+  ];
+  const { hasPassed, saved } = await release(undefined, undefined, limited);
+  expect(hasPassed).toBe(true);
+  expect(formatSkipped(saved.results)).toMatch(
+    /^first +SKIPPED .* no signatures\nsecond +SKIPPED IN PART .* no browser$/m,
+  );
+  const next = await release(saved);
+  expect(next.ran).toEqual(['setup', 'first', 'build']);
+  expect(formatSkipped(next.saved.results)).not.toContain('first');
+  expect(formatSkipped(next.saved.results)).toContain('no browser');
 });
 
 test('a release builds again after all checks have passed', async () => {

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { anchorsIn, type DeadPath, deadLinks, deadPaths } from './map-paths.ts';
-import { listPackages, listPages, listSources, read, root } from './source-files.ts';
+import { listPages, listSources, read, root } from './source-files.ts';
 
 const exists = (path: string) => existsSync(join(root, path));
 
@@ -48,7 +48,7 @@ for (const page of listPages()) {
   // User guides name the reader's own files, which are not in the repository.
   if (/^(?:ARCHITECTURE|CONTRIBUTING|docs\/internals\/)/.test(page)) report(page, deadPaths(text, exists));
 }
-for (const { path, text } of listPackages().flatMap(listSources)) {
+for (const { path, text } of listSources()) {
   for (const [index, line] of text.split('\n').entries()) {
     const missing = (line.match(/\bdocs\/[\w/.-]+\.md(?:#[\w-]+)?/g) ?? []).filter((link) => !resolves('.', link));
     report(

@@ -1,4 +1,4 @@
-import { children, isNode, type Node, nameOf } from './syntax.ts';
+import { callArguments, descendants, isNode, type Node, nameOf } from './syntax.ts';
 
 const EVENT_NAME = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/;
 const LEVELS = ['info', 'warn', 'error'] as const;
@@ -12,18 +12,16 @@ export type LogLine = {
 };
 
 /** Finds the info, warn and error log calls of a module. */
-export function* logLines(node: Node): Generator<LogLine> {
-  const line = node.type === 'CallExpression' ? lineOf(node) : undefined;
-  if (line !== undefined) yield line;
-  for (const child of children(node)) yield* logLines(child);
+export function logLines(module: Node): LogLine[] {
+  return descendants(module).flatMap((node) => (node.type === 'CallExpression' && lineOf(node)) || []);
 }
 
 function lineOf(call: Node): LogLine | undefined {
-  const { callee, arguments: given } = call;
+  const [{ callee }, given] = [call, callArguments(call)];
   if (!isNode(callee) || callee.type !== 'MemberExpression' || nameOf(callee.object) === 'console') return undefined;
   const level = LEVELS.find((name) => name === nameOf(callee.property));
-  if (level === undefined || !Array.isArray(given) || given.length !== 2) return undefined;
-  return { call, level, events: eventsOf((given[0] as { expression?: unknown }).expression) };
+  if (level === undefined || given.length !== 2) return undefined;
+  return { call, level, events: eventsOf(given[0]) };
 }
 
 function eventsOf(facts: unknown): string[] | undefined {

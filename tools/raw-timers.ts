@@ -1,4 +1,4 @@
-import { children, isNode, type Node, nameOf } from './syntax.ts';
+import { callArguments, children, descendants, isNode, type Node, nameOf } from './syntax.ts';
 
 const TIMERS = new Set(['setTimeout', 'setInterval']);
 const NODE_TIMERS = /^(node:)?timers(\/promises)?$/;
@@ -10,7 +10,12 @@ export function rawTimers(module: Node): Node[] {
   const imports = [...children(module)].filter(({ type }) => type === 'ImportDeclaration');
   const ours = new Set(imports.filter((node) => OUR_TIMERS.has(nameOf(node.source) ?? '')).flatMap(importedNames));
   const imported = imports.filter((node) => NODE_TIMERS.test(nameOf(node.source) ?? '') && hasTimer(node));
-  return [...imported, ...uses(module, (name) => TIMERS.has(name) && !ours.has(name))];
+  const isRaw = (name: string) => TIMERS.has(name) && !ours.has(name);
+  const calls = descendants(module).filter(({ type }) => type === 'CallExpression');
+  return [
+    ...imported,
+    ...calls.filter((call) => [call.callee, ...callArguments(call)].some((one) => isTimer(one, isRaw))),
+  ];
 }
 
 function hasTimer(declaration: Node): boolean {
@@ -20,14 +25,6 @@ function hasTimer(declaration: Node): boolean {
 /** The original names of the imports. */
 function importedNames({ specifiers }: Node): string[] {
   return (specifiers as Node[]).flatMap(({ imported, local }) => nameOf(imported) ?? nameOf(local) ?? []);
-}
-
-function* uses(node: Node, isRaw: (name: string) => boolean): Generator<Node> {
-  if (node.type === 'CallExpression') {
-    const given = (node.arguments as { expression: unknown }[]).map(({ expression }) => expression);
-    if ([node.callee, ...given].some((value) => isTimer(value, isRaw))) yield node;
-  }
-  for (const child of children(node)) yield* uses(child, isRaw);
 }
 
 function isTimer(value: unknown, isRaw: (name: string) => boolean): boolean {

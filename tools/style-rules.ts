@@ -1,7 +1,7 @@
 import { isBuiltin } from 'node:module';
 import { logLines } from './log-lines.ts';
 import { rawTimers } from './raw-timers.ts';
-import { children, isNode, Lines, type Node, nameOf, parse } from './syntax.ts';
+import { callArguments, descendants, findLine, isNode, type Node, nameOf, parse } from './syntax.ts';
 
 export interface SourceFile {
   /** Relative to the repository root, with forward slashes. */
@@ -80,9 +80,12 @@ const IMPURE_CALLS = new Set([
 /** Applies the project rules that Biome does not have. */
 export function checkFile(file: SourceFile): Violation[] {
   const tree = parse(file.text);
-  const lines = new Lines(file.text);
-  const findings = [...checkLogEvents(tree), ...checkTimers(file, tree), ...checkNode(file, tree)];
-  return findings.map(([rule, node, message]) => ({ rule, path: file.path, line: lines.of(node).first, message }));
+  const findings = [
+    ...checkLogEvents(tree),
+    ...checkTimers(file, tree),
+    ...descendants(tree).flatMap((node) => [...checkNode(file, node)]),
+  ];
+  return findings.map(([rule, node, message]) => ({ rule, path: file.path, line: findLine(file.text, node), message }));
 }
 
 function* checkLogEvents(tree: Node): Generator<Finding> {
@@ -111,7 +114,6 @@ function* checkNode(file: SourceFile, node: Node): Generator<Finding> {
   if (impurity !== undefined) {
     yield ['impure-core', node, `${impurity} in a pure package: pass time, randomness and I/O results as arguments`];
   }
-  for (const child of children(node)) yield* checkNode(file, child);
 }
 
 function* checkParameters(node: Node): Generator<Finding> {
@@ -131,7 +133,7 @@ function importsSchedulerValue({ path }: SourceFile, node: Node): boolean {
 
 function throwsPlainError(node: Node): boolean {
   if (node.type === 'ThrowStatement') return isPlainError(node.argument);
-  return node.type === 'CallExpression' && isReject(node) && listArguments(node).some(isPlainError);
+  return node.type === 'CallExpression' && isReject(node) && callArguments(node).some(isPlainError);
 }
 
 /** The parser nests the parameters of a method, and gives a setter one parameter instead of a list. */
@@ -174,11 +176,6 @@ function isReject(call: Node): boolean {
   return nameOf(callee) === 'reject' || (callee.type === 'MemberExpression' && nameOf(callee.property) === 'reject');
 }
 
-function listArguments(call: Node): unknown[] {
-  const list = call.arguments;
-  return Array.isArray(list) ? list.map((argument: { expression?: unknown }) => argument.expression) : [];
-}
-
 /** Names the construct that pure code may not use, if the node is one. */
 function findImpurity(node: Node): string | undefined {
   if (node.async === true || (node.function as { async?: boolean } | undefined)?.async === true) return 'async';
@@ -195,7 +192,7 @@ function findImpurity(node: Node): string | undefined {
     case 'MemberExpression':
       return impureMember(node);
     case 'NewExpression':
-      return nameOf(node.callee) === 'Date' && listArguments(node).length === 0 ? 'new Date()' : undefined;
+      return nameOf(node.callee) === 'Date' && callArguments(node).length === 0 ? 'new Date()' : undefined;
     case 'CallExpression': {
       const callee = node.callee;
       if (!isNode(callee)) return undefined;

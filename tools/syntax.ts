@@ -22,6 +22,11 @@ export function* children(node: object): Generator<Node> {
   }
 }
 
+/** All nodes below a node, each before its children. */
+export function descendants(node: Node): Node[] {
+  return [...children(node)].flatMap((child) => [child, ...descendants(child)]);
+}
+
 /** The name of an identifier, or of anything that carries one; undefined when there is none. */
 export function nameOf(value: unknown): string | undefined {
   if (!isNode(value)) return undefined;
@@ -30,29 +35,16 @@ export function nameOf(value: unknown): string | undefined {
   return typeof name === 'string' ? name : undefined;
 }
 
-/** Translates the parser's byte offsets into lines. */
-export class Lines {
-  readonly #starts: number[] = [0];
+/** The argument expressions of a call or a `new` expression. */
+export function callArguments(call: Node): Node[] {
+  const given = (call.arguments ?? []) as readonly { readonly expression: Node }[];
+  return given.map(({ expression }) => expression);
+}
 
-  constructor(text: string) {
-    const bytes = Buffer.from(text);
-    for (let at = bytes.indexOf(10); at !== -1; at = bytes.indexOf(10, at + 1)) this.#starts.push(at + 1);
-  }
-
-  at(offset: number): number {
-    let low = 0;
-    let high = this.#starts.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if ((this.#starts[middle] ?? 0) <= offset) low = middle;
-      else high = middle - 1;
-    }
-    return low + 1;
-  }
-
-  of(node: Node): { first: number; last: number } {
-    const span = node.span as { start: number; end: number } | undefined;
-    if (span === undefined) return { first: 1, last: 1 };
-    return { first: this.at(span.start - 1), last: this.at(Math.max(span.start - 1, span.end - 2)) };
-  }
+/** The line of `text` on which a node starts. */
+export function findLine(text: string, node: Node): number {
+  const { start = 1 } = (node.span ?? {}) as { start?: number };
+  return Buffer.from(text)
+    .toString('utf8', 0, start - 1)
+    .split('\n').length;
 }

@@ -20,8 +20,7 @@ export async function cliReference(): Promise<string> {
   const commands = descendants(program);
   const options = commands.flatMap(visibleOptions);
   const common = new Map(
-    [...new Set(options.map(optionKey))]
-      .map((key) => [key, options.filter((option) => optionKey(option) === key)] as const)
+    [...Map.groupBy(options, optionKey)]
       .filter(([, uses]) => uses.length >= COMMON_MIN)
       .map(([key, [first]]) => [key, first as Option]),
   );

@@ -1,9 +1,9 @@
 import { logLines } from '../log-lines.ts';
-import { listPackages, listSources } from '../source-files.ts';
-import { parse } from '../syntax.ts';
+import { listSources } from '../source-files.ts';
+import { callArguments, parse } from '../syntax.ts';
 import { LOG_EVENT_ACTIONS } from './log-event-actions.ts';
 import { page, pageHeader, prose, table } from './markdown.ts';
-import { callArguments, literalText } from './source-text.ts';
+import { literalText } from './source-text.ts';
 
 interface LogEvent {
   readonly event: string;
@@ -16,11 +16,9 @@ other fields identify the task, worker or file. Most warnings need no action unl
 
 /** Every event that the source logs, sorted by name. An event appears once for each call that logs it. */
 export function findLogEvents(): LogEvent[] {
-  return listPackages()
-    .filter(({ dir }) => !dir.startsWith('packages/testing/'))
-    .flatMap(listSources)
-    .filter(({ text }) => text.includes('event:'))
-    .flatMap(({ text }) => [...logLines(parse(text))])
+  return listSources()
+    .filter(({ path, text }) => !path.startsWith('packages/testing/') && text.includes('event:'))
+    .flatMap(({ text }) => logLines(parse(text)))
     .flatMap(({ call, level, events = [] }) =>
       events.map((event) => ({ event, level, message: literalText(callArguments(call)[1]) })),
     )
@@ -53,8 +51,7 @@ export function logEventsReference(all: readonly LogEvent[]): string {
 }
 
 function groupByEvent(calls: readonly LogEvent[]): { event: string; levels: string; messages: string }[] {
-  return [...new Set(calls.map(({ event }) => event))].map((event) => {
-    const own = calls.filter((call) => call.event === event);
+  return [...Map.groupBy(calls, ({ event }) => event)].map(([event, own]) => {
     const messages = new Set(own.flatMap(({ message }) => (message === undefined ? [] : [prose(message)])));
     return {
       event,

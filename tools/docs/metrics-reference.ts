@@ -1,7 +1,7 @@
-import { listPackages, listSources } from '../source-files.ts';
-import { children, isNode, type Node, nameOf, parse } from '../syntax.ts';
+import { listSources } from '../source-files.ts';
+import { callArguments, descendants, isNode, type Node, nameOf, parse } from '../syntax.ts';
 import { codeList, page, pageHeader, prose, table } from './markdown.ts';
-import { callArguments, literalText } from './source-text.ts';
+import { literalText } from './source-text.ts';
 
 interface Metric {
   readonly name: string;
@@ -59,9 +59,9 @@ const TYPES: readonly (readonly [RegExp, string])[] = [
 
 /** Renders the metrics reference from the definitions in the source. Tests of each server compare it with a real scrape. */
 export function metricsReference(): string {
-  const files = listPackages()
-    .flatMap(listSources)
-    .filter(({ text }) => /from '(?:@prometheus-io\/client|\.\/monitor-value\.ts)'/.test(text));
+  const files = listSources().filter(({ text }) =>
+    /from '(?:@prometheus-io\/client|\.\/monitor-value\.ts)'/.test(text),
+  );
   const sections = SECTIONS.flatMap(({ title, source, introduction }) => {
     const rows = files
       .filter(({ path }) => source.test(path))
@@ -102,8 +102,4 @@ function strings(node: Node, key: string): string[] {
   if (!isNode(value)) return [];
   const text = literalText(value);
   return text === undefined ? descendants(value).flatMap((one) => literalText(one) ?? []) : [text];
-}
-
-function descendants(node: Node): Node[] {
-  return [...children(node)].flatMap((child) => [child, ...descendants(child)]);
 }

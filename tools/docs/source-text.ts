@@ -1,11 +1,5 @@
 import { isNode, type Node, nameOf } from '../syntax.ts';
 
-/** The argument expressions of a call or a `new` expression. */
-export function callArguments(call: Node): Node[] {
-  const given = (call.arguments ?? []) as readonly { readonly expression: Node }[];
-  return given.map(({ expression }) => expression);
-}
-
 /** The text of a string literal, a concatenation or a template, with `…` for each interpolated value. */
 export function literalText(node: unknown): string | undefined {
   if (!isNode(node)) return undefined;

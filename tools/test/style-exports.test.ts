@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { undocumentedExports } from '../style-exports.ts';
 
 function undocumented(files: Record<string, string>): string[] {
-  return undocumentedExports('p/src/index.ts', (path) => files[path.replace('p/src/', '')]).map(
+  return undocumentedExports(['p/src/index.ts'], (path) => files[path.replace('p/src/', '')]).map(
     ({ message }) => message.split(' ')[0] ?? '',
   );
 }

@@ -67,12 +67,27 @@ describeWith('postgresql', POSTGRES)('history on PostgreSQL', () => {
       for (const run of runs)
         await writer.insert('a', [{ ...run, logs: [{ attempt: 1, state: 'complete', bytes: 1, text }] }]);
       expect(await reader.list({ filter: { tag: { note: [text] }, text: ['ж'] }, limit: 5 })).toEqual({ runs });
+      for (const search of ['É', 'Ж 🙂', 'u20AC'])
+        expect(await reader.list({ filter: { search }, limit: 5 })).toEqual({ runs });
+      expect(await reader.list({ filter: { search: 'ж 6' }, limit: 5 })).toEqual({ runs: [] });
       expect(await reader.log({ taskId: idOf(1), run: 0, attempt: 1 })).toMatchObject({ log: { text } });
       const { rows } = await session.query('SELECT value FROM reeve_tags');
       expect(rows[0].value.includes('é')).toBe(encoding === 'LATIN1');
       expect(await writer.eraseNamespace('a')).toBe('done');
     },
   );
+
+  test('a search ignores case in a Turkish database, where the lower case of I is not i', async () => {
+    await (await openSession('postgres')).query(
+      "CREATE DATABASE turkish LOCALE_PROVIDER icu ICU_LOCALE 'tr' ENCODING 'UTF8' TEMPLATE template0",
+    );
+    const driver = await open(toUrl(port, 'turkish'));
+    const [writer, reader] = [new HistoryWriter(driver), new HistoryReader(driver, 'a')];
+    const runs = [makeRun(1, { spec: { tags: { kind: 'INVOICE' } } })];
+    await writer.claim();
+    await writer.insert('a', runs);
+    expect(await reader.list({ filter: { search: 'invoice' }, limit: 5 })).toEqual({ runs });
+  });
 
   test.each([
     ['off', 'on'],

@@ -186,9 +186,10 @@ function toConditions(filter: HistoryFilter): readonly Clause[] {
   if (filter.repeat !== undefined) clauses.push({ text: 'repeat_mode = ?', values: [filter.repeat] });
   if (filter.text !== undefined) clauses.push(containsAny('search_text', filter.text.map(searchable)));
   // Only a preselection for `matchesMasked`. SQL folds the case of ASCII alone, and JSON leaves these characters as they are.
+  // `task_id` gives `lower` its collation "C". With that of a Turkish database, "I" would not become "i".
   for (const word of toSearchWords(filter.search ?? '')) {
     const [part] = word.match(/[a-z0-9]+(?!\p{M})/gu)?.toSorted((a, b) => b.length - a.length) ?? [];
-    if (part !== undefined) clauses.push(containsAny('(task_id || search_text || lower(spec))', [part]));
+    if (part !== undefined) clauses.push(containsAny('lower(task_id || search_text || spec)', [part]));
   }
   // No column holds the key, and PostgreSQL cannot parse JSON with a NUL in it. A payload can contain the same text, so
   // `listRuns` also compares the parsed spec.

@@ -16,8 +16,11 @@ import pydantic
 import pytest
 from typing_extensions import NotRequired
 
-from reeve_tasks import InvalidValueError
+from reeve_tasks import InvalidValueError, ReeveError
+from reeve_tasks._definitions import decode_result
+from reeve_tasks._durable.tries import Work
 from reeve_tasks._json import dumps
+from reeve_tasks._running.outcome import serialize_result
 from reeve_tasks._values.codec import UNKNOWN_TYPE, decode, decode_recorded, encode
 from reeve_tasks._values.decoders import find_decoder
 
@@ -261,6 +264,18 @@ def test_a_recorded_value_may_gain_or_lose_a_field_but_not_both(cls: Any) -> Non
     with pytest.raises(InvalidValueError) as raised:
         decode_recorded({"a": [{"cents": 1, "rebate": 3}]}, dict[str, list[cls]])
     assert raised.value.path == "a[0].rebate_cents"
+
+
+@pytest.mark.parametrize("cls", [Quote, QuoteModel])
+def test_a_result_with_a_renamed_field_is_neither_stored_nor_read(cls: Any) -> None:
+    renamed = {"cents": 1, "rebate": 3}
+    with pytest.raises(ReeveError, match="rebate_cents: it would get its default") as raised:
+        decode_result("id", renamed, cls)
+    assert raised.value.code == "result_invalid"
+    with pytest.raises(InvalidValueError, match="rebate_cents"):
+        Work("child", cls, None, None).decode(renamed)
+    with pytest.raises(ReeveError, match="rebate_cents"):
+        serialize_result(renamed, cls)
 
 
 def test_an_alias_reads_a_renamed_field() -> None:

@@ -13,7 +13,7 @@ from ._events import Event, to_event_name
 from ._json import InvalidValueError
 from ._options import HANDLER_OPTIONS, TASK_OPTIONS, HandlerOptions, merge_defaults, to_wire_options
 from ._signature import list_parameters, read_signature, resolve_annotation
-from ._values.codec import UNKNOWN_TYPE, decode, encode
+from ._values.codec import UNKNOWN_TYPE, decode_recorded, encode
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -213,7 +213,7 @@ def find_result_type(target: Handler[Any, Any] | str | None, fields: Mapping[str
 
 def decode_result(task_id: str, result: object, annotation: object) -> Any:
     try:
-        return decode(result, annotation)
+        return decode_recorded(result, annotation)
     except InvalidValueError as error:
         message = f"Task {task_id} succeeded, but its result does not match the annotation: {error}."
         raise ReeveError("result_invalid", message, task_id=task_id) from error

@@ -11,7 +11,7 @@ from typing import Any
 from .._definitions import Handler
 from .._hooks import Hook, call_through
 from .._running.link import Json
-from .._running.outcome import VALUE_BYTES_MAX, serialize
+from .._running.outcome import serialize_result
 from .._running.run import Run
 from .._running.task_log import current_log, log
 from .calls import Calls
@@ -73,6 +73,5 @@ def _describe_return(result: object, calls: Calls, context: DurableContext, hand
         if context._has_restarted:  # pyright: ignore[reportPrivateUsage]
             advice = "Write `return context.restart(payload)`."
             session.fail("restart_refused", f"The handler called restart() and did not return its value. {advice}")
-    annotation = handler.result_type
-    text = serialize(result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation)
+    text = serialize_result(result, handler.result_type)
     return {"do": "end", "end": {"result": json.loads(text)}}

@@ -12,7 +12,7 @@ from typing import Any
 from .._json import InvalidValueError, dumps
 from .._running.outcome import VALUE_BYTES_MAX
 from .._signature import read_signature, resolve_annotation
-from .._values.codec import decode_recorded, encode
+from .._values.codec import encode
 from .._values.compare import ChangedValueError
 from .._values.decoders import find_decoder
 
@@ -39,13 +39,11 @@ def _read_annotation(function: Any) -> Any:
 def encode_result(value: object, annotation: object) -> Any:
     """Raises `InvalidValueError`, also if the handler would get back something of another type."""
     try:
-        data = encode(value, annotation)
+        data = encode(value, annotation, is_recorded=True)
     except ChangedValueError as error:
         if annotation is Any:
             error.problem += ". The step has no type: pass `returns`, because a lambda has no annotation"
         raise
-    if annotation is not Any:
-        decode_recorded(data, annotation)  # Otherwise the task would wait for code that can read it.
     if (size := len(dumps(data))) > VALUE_BYTES_MAX:
         raise InvalidValueError(f"it has {size} bytes, and the limit is {VALUE_BYTES_MAX}")
     return data

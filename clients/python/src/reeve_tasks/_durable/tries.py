@@ -23,7 +23,7 @@ from .._running.run import Run
 from .._running.task_log import current_log, log
 from .._running.threads import Threads, on_offload
 from .._signature import read_signature
-from .._values.codec import decode, decode_recorded
+from .._values.codec import decode_recorded
 from .ends import describe_step_error, to_misuse, to_unreadable
 from .results import encode_result
 
@@ -70,9 +70,8 @@ class Work:
 
     def decode(self, result: object) -> Any:
         """Raises `InvalidValueError`."""
-        if self.function is None:
-            return decode(result, self.result_type)
-        return None if result is None else decode_recorded(result, self.result_type)
+        is_empty_step = self.function is not None and result is None
+        return None if is_empty_step else decode_recorded(result, self.result_type)
 
 
 class Try:

@@ -25,16 +25,24 @@ class RefusedValueError(ReeveError):
     """A value of this attempt cannot be used. A retry would not change that."""
 
 
-def serialize(value: object, *, what: str, code: str, bytes_max: int, annotation: object) -> bytes:
+def serialize(
+    value: object, *, what: str, code: str, bytes_max: int, annotation: object, is_recorded: bool = False
+) -> bytes:
     """Returns the JSON text, which the handler can no longer change. Raises `RefusedValueError`."""
     try:
-        text = dumps(encode(value, annotation))
+        text = dumps(encode(value, annotation, is_recorded=is_recorded))
     except (InvalidValueError, RecursionError) as error:
         raise RefusedValueError(code, f"The {what} is invalid: {error}.") from None
     if len(text) > bytes_max:
         message = f"The {what} has {len(text)} bytes; the limit is {bytes_max}."
         raise RefusedValueError(code, message, advice="Store it elsewhere, and keep a reference to it.")
     return text
+
+
+def serialize_result(result: object, annotation: object) -> bytes:
+    return serialize(
+        result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation, is_recorded=True
+    )
 
 
 def to_failure(code: str, message: str, *, is_final: bool = False) -> Json:

@@ -7,6 +7,7 @@ for an annotation that cannot be stored.
 from __future__ import annotations
 
 import contextlib
+import functools
 from collections.abc import Generator
 from typing import Any
 
@@ -21,13 +22,13 @@ UNKNOWN_TYPE: Any = object()
 """The annotation for a reader whose type the sender cannot know, as that of a signal or of a handler by name."""
 
 
-def encode(value: object, annotation: object) -> Any:
-    """Returns the stored form for a reader with this annotation."""
+def encode(value: object, annotation: object, *, is_recorded: bool = False) -> Any:
+    """Returns the stored form for a reader with this annotation. With `is_recorded`, it uses `decode_recorded`."""
     with _limit_depth():
         if annotation is UNKNOWN_TYPE:
             return Writer(is_exact=True, write_record=_encode_as_own_class).write(value)
         if annotation is not Any:
-            return _encode_as(value, annotation)
+            return _encode_as(value, annotation, is_recorded=is_recorded)
         writer = Writer(is_exact=True)
         form = writer.write(value)
         if writer.needs_annotation:
@@ -42,7 +43,7 @@ def decode(form: object, annotation: object = Any) -> Any:
 
 
 def decode_recorded(form: object, annotation: object) -> Any:
-    """Like `decode`, for a value that an earlier version of the same annotation has written."""
+    """Like `decode`, for a value that some version of the same annotation has written: a result."""
     value = decode(form, annotation)
     if annotation is not Any:
         with _limit_depth():
@@ -62,9 +63,10 @@ def decode_repeatable(form: object, annotation: object) -> Any:
     return value
 
 
-def _encode_as(value: object, annotation: object, *, is_open: bool = False) -> Any:
+def _encode_as(value: object, annotation: object, *, is_open: bool = False, is_recorded: bool = False) -> Any:
     """Prefers the form with fewer tags, which programs in other languages read as plain JSON."""
-    decoder, form = find_decoder(annotation), Writer(is_exact=False).write(value)
+    decoder = functools.partial(decode_recorded, annotation=annotation) if is_recorded else find_decoder(annotation)
+    form = Writer(is_exact=False).write(value)
     try:
         require_same(value, decoder(form), is_open=is_open)
         return form

@@ -13,14 +13,7 @@ from .._failures import DoNotRetry
 from .._hooks import Hook, call_through
 from .._json import InvalidValueError, dumps
 from .._running.link import Json, Outcome
-from .._running.outcome import (
-    VALUE_BYTES_MAX,
-    RefusedValueError,
-    describe_exception,
-    find_decisive,
-    serialize,
-    to_failure,
-)
+from .._running.outcome import RefusedValueError, describe_exception, find_decisive, serialize_result, to_failure
 from .._running.run import Run
 from .._values.codec import decode
 
@@ -82,9 +75,7 @@ class BundleCall:
                 self._fail_item(task, one)
                 continue
             try:
-                self._outcomes[task["taskId"]] = serialize(
-                    one, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation
-                )
+                self._outcomes[task["taskId"]] = serialize_result(one, annotation)
             except RefusedValueError as error:
                 self._fail_item(task, error)
 

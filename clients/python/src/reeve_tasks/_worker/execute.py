@@ -19,7 +19,7 @@ from .._http.io import run_blocking
 from .._json import InvalidValueError
 from .._running.django_connections import own_django_connections
 from .._running.link import Json, Outcome
-from .._running.outcome import VALUE_BYTES_MAX, RefusedValueError, describe_exception, serialize, to_stopped
+from .._running.outcome import RefusedValueError, describe_exception, serialize_result, to_stopped
 from .._running.run import Run
 from .._running.task_log import capture_logging, current_log, log
 from .._running.tracing import start_span
@@ -54,9 +54,7 @@ def _read_payload(run: Run, handler: Handler[Any, Any]) -> Any:
         raise RefusedValueError("payload_invalid", f"Invalid payload: {error}.") from None
 
 
-async def _execute(
-    run: Run, handler: Handler[Any, Any], settle: Callable[[Awaitable[Any]], Awaitable[Any]], hooks: Sequence[Hook]
-) -> Outcome:
+async def _execute(run: Run, handler: Handler[Any, Any], settle: Settle, hooks: Sequence[Hook]) -> Outcome:
     if run.stop_reason is not None:
         return to_stopped()
     capture_logging()
@@ -91,8 +89,7 @@ async def _call(run: Run, handler: Handler[Any, Any], settle: Settle, hooks: Seq
         return await settle(result) if inspect.isawaitable(result) else result
 
     result = await call_through(hooks, (context, run.task.get("payload")), call)
-    annotation = handler.result_type
-    return serialize(result, what="result", code="result_invalid", bytes_max=VALUE_BYTES_MAX, annotation=annotation)
+    return serialize_result(result, handler.result_type)
 
 
 async def _execute_durable(run: Run, handler: Handler[Any, Any], hooks: Sequence[Hook]) -> Outcome:

@@ -23,8 +23,7 @@ from ._producer.client import AsyncReeve, Reeve
 from ._producer.events import Chunk, Finished, Published, Reset, State, TaskEvent, Waits
 from ._producer.outbox import OutboxRow, event_row, outbox_row, signal_row
 from ._producer.requests import Signal, TaskRequest
-from ._producer.schedule_calls import ScheduleOptions
-from ._producer.schedules import AsyncSchedules, Schedules
+from ._producer.schedules import AsyncSchedules, ScheduleOptions, Schedules
 from ._producer.stream_response import AsyncStreamResponse, StreamResponse
 from ._producer.task import AsyncTask, Task
 from ._task_context import ScheduleTick, Shard, TaskContext

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, overload
 from ._calls.children import AsyncChild, Child, ChildCalls
 from ._calls.wire import to_emit, to_submit
 from ._definitions import Handler
+from ._durations import to_datetime
 from ._encryption.cipher import limit_plaintext
 from ._errors import ReeveError, invalid_argument
 from ._events import EmitOptions, Emitted, Event, to_emitted
@@ -20,7 +21,7 @@ from ._options import TaskOptions
 from ._running.link import StopReason
 from ._running.outcome import VALUE_BYTES_MAX, serialize
 from ._running.run import Run
-from ._task_context import TaskContext, to_datetime
+from ._task_context import TaskContext
 from ._values.codec import UNKNOWN_TYPE, decode
 
 if TYPE_CHECKING:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from typing import TypeAlias
 
 from ._errors import ReeveError, quote
@@ -67,3 +67,7 @@ def _parse_ms(text: str) -> float:
         ms += float(part[1]) * next((size for unit, size in _UNITS if unit.fullmatch(part[2])), math.nan)
         position = part.end()
     return round(ms) if 0 < position == len(text) and math.isfinite(ms) else math.nan
+
+
+def to_datetime(epoch_ms: float) -> datetime:
+    return datetime.fromtimestamp(epoch_ms / 1000, timezone.utc)

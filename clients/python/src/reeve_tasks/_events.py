@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, TypedDict, TypeVar, overload
 
 from ._durations import Duration, to_ms
-from ._errors import ReeveError, invalid_argument, quote
+from ._errors import ReeveError, quote
 from ._json import InvalidValueError
-from ._options import to_wire_options
+from ._options import check_name, to_wire_options
 from ._values.codec import UNKNOWN_TYPE, encode
 
 P = TypeVar("P")
@@ -59,12 +58,7 @@ class Emitted:
 
 
 def to_event_name(event: object) -> str:
-    if isinstance(event, Event):
-        return event.name
-    if isinstance(event, str) and re.fullmatch("[A-Za-z0-9][A-Za-z0-9._:-]{0,127}", event):
-        return event
-    advice = 'Use 1 to 128 letters, digits, ".", ":", "_" or "-", starting with a letter or digit.'
-    raise invalid_argument(f"Invalid event name {quote(event)}.", advice)
+    return event.name if isinstance(event, Event) else check_name(event, "event")
 
 
 def to_emit_fields(event: Event[Any] | str, payload: object, options: Mapping[str, Any]) -> dict[str, Any]:

@@ -11,10 +11,12 @@ import math
 import pathlib
 import sys
 import uuid
-from collections.abc import Iterable, Mapping
-from typing import Any, cast
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, TypeVar, cast
 
-from ._errors import quote
+from ._errors import ReeveError, quote
+
+T = TypeVar("T")
 
 INTEGER_MAX = 2**53 - 1
 """The cluster reads numbers as doubles, which would round a larger integer."""
@@ -41,6 +43,15 @@ class InvalidValueError(ValueError):
         return f"{self.path}: {self.problem}" if self.steps else self.problem
 
 
+def at(step: object, function: Callable[..., T], *arguments: Any) -> T:
+    """Calls the function for a member of a value, and adds the member's key or index to the path of an error."""
+    try:
+        return function(*arguments)
+    except InvalidValueError as error:
+        error.steps.insert(0, step if isinstance(step, str | int) else "key")
+        raise
+
+
 def dumps(value: object) -> bytes:
     """Serializes a plain JSON value. UTF-8 has no lone surrogates, so they become escapes."""
     return _ENCODER.encode(value).encode(errors="backslashreplace")
@@ -52,6 +63,13 @@ def to_json(value: object) -> Any:
         return _convert(value)
     except RecursionError:
         raise InvalidValueError("it contains itself, or is nested too deeply") from None
+
+
+def to_value(value: object, what: str, code: str = "invalid_argument") -> Any:
+    try:
+        return to_json(value)
+    except InvalidValueError as error:
+        raise ReeveError(code, f"Invalid {what}: {error}.") from error
 
 
 def class_of(value: object) -> type[Any]:
@@ -116,14 +134,7 @@ def _check_float(value: float) -> float:
 
 
 def _convert_items(items: Iterable[object]) -> list[Any]:
-    converted: list[Any] = []
-    try:
-        for item in items:
-            converted.append(_convert(item))
-    except InvalidValueError as error:
-        error.steps.insert(0, len(converted))
-        raise
-    return converted
+    return [at(index, _convert, item) for index, item in enumerate(items)]
 
 
 def _convert_fields(fields: Iterable[tuple[object, object]]) -> dict[str, Any]:
@@ -132,11 +143,7 @@ def _convert_fields(fields: Iterable[tuple[object, object]]) -> dict[str, Any]:
         name = key if type(key) is str else _convert_key(key)
         if name in converted:
             raise InvalidValueError(f"two keys become {quote(name)} in JSON")
-        try:
-            converted[name] = _convert(value)
-        except InvalidValueError as error:
-            error.steps.insert(0, name)
-            raise
+        converted[name] = at(name, _convert, value)
     return converted
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 from datetime import datetime
@@ -10,9 +11,9 @@ from uuid import UUID
 
 from ._durations import Duration, to_ms
 from ._encryption.keyring import require_key_id
-from ._errors import ReeveError, quote, suggest
+from ._errors import ReeveError, invalid_argument, quote, suggest
 from ._ids import parse_task_id
-from ._json import InvalidValueError, to_json
+from ._json import to_value
 
 
 @dataclass(frozen=True)
@@ -203,11 +204,16 @@ def _invalid(name: str, value: object, advice: str) -> ReeveError:
     return ReeveError("invalid_task", f"Invalid {name} {quote(value)}.", advice=advice)
 
 
+def check_name(name: object, what: str) -> str:
+    """Signals, streams and events have the same rule."""
+    if isinstance(name, str) and re.fullmatch("[A-Za-z0-9][A-Za-z0-9._:-]{0,127}", name):
+        return name
+    advice = 'Use 1 to 128 letters, digits, ".", "_", ":" or "-", starting with a letter or digit.'
+    raise invalid_argument(f"Invalid {what} name {quote(name)}.", advice)
+
+
 def _convert_plain(value: object, name: str) -> Any:
-    try:
-        return to_json(value)
-    except InvalidValueError as error:
-        raise ReeveError("invalid_task", f"Invalid {name}: {error}.") from None
+    return to_value(value, name, "invalid_task")
 
 
 def _convert_once(value: object) -> str:

@@ -6,9 +6,10 @@ import math
 import warnings
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import datetime
 from typing import Literal
 
+from ._durations import to_datetime
 from ._running.run import Run
 
 NOTE_LENGTH_MAX = 120
@@ -118,7 +119,3 @@ class TaskContext:
             warnings.warn("Progress above 1 is shown as 100%. Pass a fraction, such as 0.5 for 50%.", stacklevel=2)
         fraction = 0.0 if math.isnan(fraction) else min(1.0, max(0.0, fraction))
         self._run.link.progress(fraction, str(note)[:NOTE_LENGTH_MAX])
-
-
-def to_datetime(epoch_ms: float) -> datetime:
-    return datetime.fromtimestamp(epoch_ms / 1000, timezone.utc)

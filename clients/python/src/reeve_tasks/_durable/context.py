@@ -7,13 +7,13 @@ import json
 import types
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypedDict, TypeVar, overload
 
 from .._calls.wire import to_emit, to_submit
 from .._context import STREAM_NAME_LENGTH_MAX, serialize_live
 from .._definitions import Handler
-from .._durations import Duration, to_ms
+from .._durations import Duration, to_datetime, to_ms
 from .._eager import eager
 from .._errors import ReeveError, quote, suggest
 from .._events import EmitOptions, Emitted, Event, to_emitted
@@ -365,7 +365,7 @@ class DurableContext(TaskContext):
 
     async def now(self) -> datetime:
         """Returns the time in UTC, and the same time on every replay. It follows the clock of `run_handler()`."""
-        return datetime.fromtimestamp(await self._calls.ask("now()", {"do": "now"}) / 1000, timezone.utc)
+        return to_datetime(await self._calls.ask("now()", {"do": "now"}))
 
     async def changed(self, name: str, *, retired: bool = False) -> bool:
         """Returns False for a task that had passed this point before the call was deployed, and True for all others."""

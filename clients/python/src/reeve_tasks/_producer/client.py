@@ -22,11 +22,9 @@ from .._http.transport import TIMEOUT_SECONDS, Request, Transport
 from .._ids import parse_task_id
 from .._options import SingleRunOptions, TaskOptions, without_none
 from .breakers import AsyncBreakers, Breakers
-from .emit import post_emit
 from .requests import Signal, TaskRequest
-from .schedule_calls import ScheduleCalls
 from .schedules import AsyncSchedules, Schedules
-from .submit import BATCH_DEFAULT, submit_many, submit_one, to_submit
+from .submit import BATCH_DEFAULT, post_emit, submit_many, submit_one, to_submit
 from .submit_groups import SubmitGroups
 from .task import AsyncTask, Task
 from .task_calls import TaskCalls
@@ -60,7 +58,7 @@ class Reeve:
         self._transport = Transport(target, BlockingIo(), to_seconds(timeout, "timeout"), open_keyring(encryption))
         self._groups = SubmitGroups(self._transport)
         self.breakers: Breakers = Breakers(self._transport)
-        self.schedules: Schedules = Schedules(ScheduleCalls(self._transport))
+        self.schedules: Schedules = Schedules(self._transport)
 
     @overload
     def submit(
@@ -170,7 +168,7 @@ class AsyncReeve:
         self._transport = LimitedTransport(target, to_seconds(timeout, "timeout"), open_keyring(encryption))
         self._groups = SubmitGroups(self._transport)
         self.breakers: AsyncBreakers = AsyncBreakers(self._transport)
-        self.schedules: AsyncSchedules = AsyncSchedules(ScheduleCalls(self._transport))
+        self.schedules: AsyncSchedules = AsyncSchedules(self._transport)
 
     @overload
     async def submit(

@@ -13,8 +13,9 @@ from .._errors import ReeveError
 from .._events import EmitOptions, Event, to_emit_fields
 from .._http.io import run_blocking
 from .._ids import new_task_id, parse_task_id
-from .._options import TaskOptions, without_none
-from .requests import Signal, check_name, encode_signal, to_value
+from .._json import to_value
+from .._options import TaskOptions, check_name, without_none
+from .requests import Signal, encode_signal
 from .submit import to_submit
 from .tracing import trace_submit
 

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from .._definitions import Handler, find_result_type, to_task_fields
 from .._errors import ReeveError, invalid_argument, quote
-from .._json import InvalidValueError, to_json
-from .._options import SingleRunOptions, TaskOptions, to_wire_options, without_none
+from .._json import InvalidValueError, to_value
+from .._options import SingleRunOptions, TaskOptions, check_name, to_wire_options, without_none
 from .._values.codec import UNKNOWN_TYPE, encode
 
 if TYPE_CHECKING:
@@ -75,14 +74,6 @@ class Signal:
     by: str | None = None
 
 
-def check_name(name: object, what: str) -> str:
-    """Signals and streams have the same rule."""
-    if isinstance(name, str) and re.fullmatch("[A-Za-z0-9][A-Za-z0-9._:-]{0,127}", name):
-        return name
-    advice = 'Use 1 to 128 letters, digits, ".", "_", ":" or "-", starting with a letter or digit.'
-    raise invalid_argument(f"Invalid {what} name {quote(name)}.", advice)
-
-
 def check_names(names: Sequence[str], what: str) -> list[str]:
     if isinstance(names, str):
         raise invalid_argument(f"Expected a list of {what} names; got {quote(names)}.", f"Write [{quote(names)}].")
@@ -94,10 +85,3 @@ def encode_signal(payload: object, code: str = "invalid_argument") -> Any:
         return encode(payload, UNKNOWN_TYPE)
     except InvalidValueError as error:
         raise ReeveError(code, f"Invalid payload of the signal: {error}.") from error
-
-
-def to_value(value: object, what: str, code: str = "invalid_argument") -> Any:
-    try:
-        return to_json(value)
-    except InvalidValueError as error:
-        raise ReeveError(code, f"Invalid {what}: {error}.") from error

@@ -1,4 +1,4 @@
-"""Submits tasks. Each gets its id here, which makes its request safe to repeat."""
+"""Submits tasks, and emits events. Each gets its id here, which makes its request safe to repeat."""
 
 from __future__ import annotations
 
@@ -8,11 +8,12 @@ from typing import Any
 from .._definitions import Handler, find_result_type, to_task_fields
 from .._encryption.client_keys import ClientKeys
 from .._errors import ReeveError, invalid_argument, quote
+from .._events import Emitted, to_emitted
 from .._http.transport import Request, Transport
 from .._ids import new_task_id
 from .._json import dumps
-from .._options import without_none
-from .requests import Signal, TaskRequest, check_name, encode_signal
+from .._options import check_name, without_none
+from .requests import Signal, TaskRequest, encode_signal
 from .submit_groups import TASK_BYTES_MAX, SubmitGroups
 from .task_calls import TaskCalls
 from .tracing import trace_submit
@@ -20,6 +21,8 @@ from .tracing import trace_submit
 BATCH_DEFAULT, BATCH_MAX = 500, 1_000
 BATCH_BYTES_MAX = 1_000_000
 """Below the 1 MiB that nginx accepts by default."""
+GENERATED_ID_FOR_MS = 300_000
+"""How long a generated id makes its request safe to repeat, however soon its tasks are deleted."""
 _SENT_ALONE = frozenset(("signal", "unique", "debounce"))
 """A batch takes no signal, and a task that joins or replaces another must not depend on its neighbours."""
 
@@ -119,6 +122,16 @@ async def submit_many(
             submitted += await send(first, texts, dry_run=False)
     pairs = zip(requests, submitted, strict=True)
     return [TaskCalls(transport, placed["taskId"], request.result_type, placed) for request, placed in pairs]
+
+
+async def post_emit(transport: Transport, fields: dict[str, Any]) -> Emitted:
+    """Sends the result of `to_emit_fields`."""
+    body = fields if "id" in fields else {**fields, "id": new_task_id(), "idFor": GENERATED_ID_FOR_MS}
+    text = dumps(await transport.keys.encrypt_task(body, new_task_id()))
+    with trace_submit([]) as headers:
+        answer = await transport.call(Request("POST", "/emits", text, is_write=True, headers=headers))
+    # Only this call's own try can have used a generated id, before a lost response.
+    return to_emitted({**answer, "duplicate": answer["duplicate"] and "id" in fields})
 
 
 async def _format(keys: ClientKeys, task: Mapping[str, Any], key_id: str | None = None) -> bytes:

@@ -17,12 +17,12 @@ from .._errors import ReeveError
 from .._http.deadline import Deadline
 from .._http.transport import Request, Transport
 from .._ids import new_task_id
-from .._json import InvalidValueError, dumps
-from .._options import without_none
+from .._json import InvalidValueError, dumps, to_value
+from .._options import check_name, without_none
 from .._values.codec import decode
 from .event_reader import EventReader
 from .events import to_event
-from .requests import check_name, check_names, encode_signal, to_value
+from .requests import check_names, encode_signal
 from .stream_response import Relay
 
 WAIT_SECONDS = 20.0

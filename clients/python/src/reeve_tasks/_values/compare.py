@@ -9,8 +9,7 @@ import enum
 from collections.abc import Mapping
 from typing import Any, cast
 
-from .._json import InvalidValueError, class_of, is_model
-from .forms import at
+from .._json import InvalidValueError, at, class_of, is_model
 from .times import find_zone_name
 from .writer import NATIVE_TYPES, is_record
 

@@ -22,8 +22,8 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, TypeAlias, cast
 
 from .._errors import quote
-from .._json import INTEGER_MAX, InvalidValueError, to_json
-from .forms import at, collect, find_tag, from_stored, read_entries, read_items
+from .._json import INTEGER_MAX, InvalidValueError, at, to_json
+from .forms import collect, find_tag, from_stored, read_entries, read_items
 from .models import build_adapter
 from .times import normalize_iso
 from .writer import Writer

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, TypeVar, cast
 
 from .._errors import quote
-from .._json import INTEGER_MAX, InvalidValueError, class_of
+from .._json import INTEGER_MAX, InvalidValueError, at, class_of
 from .times import TIME_READERS
 
 T = TypeVar("T")
@@ -21,15 +21,6 @@ COLLECTION_TAGS: dict[type[Any], str] = {tuple: "tuple", set: "Set", frozenset: 
 
 _COLLECTIONS = {tag: cls for cls, tag in COLLECTION_TAGS.items()}
 _UNDEFINED = {TAG: "undefined"}
-
-
-def at(step: object, function: Callable[..., T], *arguments: Any) -> T:
-    """Calls the function for a member of a value, and adds the member's key or index to the path of an error."""
-    try:
-        return function(*arguments)
-    except InvalidValueError as error:
-        error.steps.insert(0, step if isinstance(step, str | int) else "key")
-        raise
 
 
 def find_tag(form: Any) -> str | None:

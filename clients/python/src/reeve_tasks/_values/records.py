@@ -7,8 +7,8 @@ from collections.abc import Callable, Mapping
 from typing import Any, cast
 
 from .._errors import quote
-from .._json import InvalidValueError, class_of, is_model
-from .forms import at, read_entries, read_items, read_unset
+from .._json import InvalidValueError, at, class_of, is_model
+from .forms import read_entries, read_items, read_unset
 from .writer import is_record, list_model_keys
 
 

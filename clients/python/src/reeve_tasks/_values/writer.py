@@ -14,8 +14,8 @@ import uuid
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, cast
 
-from .._json import INTEGER_MAX, InvalidValueError, class_of, dumps, is_model
-from .forms import COLLECTION_TAGS, TAG, at
+from .._json import INTEGER_MAX, InvalidValueError, at, class_of, dumps, is_model
+from .forms import COLLECTION_TAGS, TAG
 from .times import write_time
 
 NATIVE_TYPES: frozenset[type[Any]] = frozenset(

@@ -53,14 +53,13 @@ export class HistorySession {
   readonly blobs: BlobService;
   readonly storeMonitor: StoreMonitor;
   /** Resolves when the session or its candidacy is lost, or `stop` is called. */
-  readonly ended: Promise<void>;
+  readonly ended = Promise.withResolvers<void>();
   readonly #options: SessionOptions;
   readonly #access = new AccessRules();
   readonly #registrar: Registrar;
   readonly #guard: ArchiveGuard;
   readonly #storeGuard: StoreGuard;
   readonly #reconciling = new SingleFlight(() => this.#reconcile());
-  #end: () => void = () => {};
   #archiver: Archiver | undefined;
   #collector: BlobCollector | undefined;
   #auditor: BlobAuditor | undefined;
@@ -80,9 +79,7 @@ export class HistorySession {
     this.blobs = new BlobService({
       ...store,
       guard,
-      onTransfer: (kind, error) => this.storeMonitor.noteTransfer(kind, error),
-      onUnreplicated: () => this.storeMonitor.noteUnreplicated(),
-      onChecked: (id, verdict) => this.storeMonitor.noteContent(id, verdict),
+      monitor: this.storeMonitor,
       onMissing: (namespace, taskId) => this.#auditor?.noteMissing(namespace, taskId),
     });
     this.#guard = new ArchiveGuard({ ...options, client: this.client, access: this.#access });
@@ -92,10 +89,7 @@ export class HistorySession {
       access: this.#access,
       onChanged: () => this.#reconcileSoon(),
     });
-    this.ended = new Promise((resolve) => {
-      this.#end = resolve;
-    });
-    this.client.onSession(({ to }) => isFinal(to) && this.#end());
+    this.client.onSession(({ to }) => isFinal(to) && this.ended.resolve());
   }
 
   get registrations(): ReadonlyMap<string, Registration> {
@@ -145,7 +139,9 @@ export class HistorySession {
     await this.#reconciling.run();
     this.#timer = setInterval(() => this.#tick(), RECONCILE_INTERVAL_MS).unref();
     const election = new LeaderElection(client, { path: paths.archivers, data: encodeHistoryRecord(record) });
-    election.events.subscribe((event) => (event.kind === 'elected' ? this.#lead(event.candidate.path) : this.#end()));
+    election.events.subscribe((event) =>
+      event.kind === 'elected' ? this.#lead(event.candidate.path) : this.ended.resolve(),
+    );
     await election.start();
     this.#isStarted = true;
   }
@@ -160,7 +156,7 @@ export class HistorySession {
     this.#archiver = undefined;
     await this.client.close();
     await stopped;
-    this.#end();
+    this.ended.resolve();
   }
 
   /** Runs before the registration, so that a wrong process neither serves clients nor keeps the right one from starting. */

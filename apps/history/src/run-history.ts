@@ -221,7 +221,7 @@ class History {
         'cannot start a session with the coordinator; retrying',
       );
     for (;;) {
-      await this.#session?.ended;
+      await this.#session?.ended.promise;
       await this.#session?.stop();
       await retry(() => this.#openSession(options), {
         backoff: SESSION_BACKOFF,

@@ -1,5 +1,6 @@
 import { openAt } from '@reeve/access';
 import { type Backoff, backoffMs, codeOf, deferred, type Logger, silent } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, connect as openSession, type TransactionPart } from '@reeve/client';
 import { resolveSecurity, resolveTarget, translateError } from '@reeve/sdk-core/connecting';
@@ -174,11 +175,8 @@ class Relay implements OutboxRelay {
       if (owner === undefined || owner.outboxId !== found?.record.outboxId) return undefined;
       return buildReport(await table.count(), { table, at, lateAfterMs });
     };
-    const expired = deferred();
-    const timer = setTimeout(() => expired.resolve(), FAILURE_COUNT_MS);
-    const report = await Promise.race([count().catch(() => undefined), expired.promise.then(() => undefined)]);
-    clearTimeout(timer);
-    return report;
+    const report = await withTimeout(count(), FAILURE_COUNT_MS).catch(() => undefined);
+    return report === TIMED_OUT ? undefined : report;
   }
 
   #connect(): Promise<Client> {

@@ -138,11 +138,7 @@ export class RowSubmitter {
   /** Signals different tasks concurrently, and each task in order. */
   async #sendSignals(rows: readonly SignalRow[]): Promise<readonly Refusal[]> {
     const joins = await this.#findJoins(rows.map(({ target }) => target));
-    const byTask = new Map<TaskId, SignalRow[]>();
-    for (const row of rows) {
-      const taskId = joins.get(row.target) ?? row.target;
-      byTask.set(taskId, [...(byTask.get(taskId) ?? []), row]);
-    }
+    const byTask = Map.groupBy(rows, ({ target }) => joins.get(target) ?? target);
     return (await Promise.all([...byTask].map(([taskId, own]) => this.#sendInOrder(taskId, own)))).flat();
   }
 

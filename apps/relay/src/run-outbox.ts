@@ -9,20 +9,14 @@ import { parseTableName } from './sql/schema.ts';
 import { SqlTable } from './sql/sql-table.ts';
 
 const NUMBERS = ['pollMs', 'lateAfterMs', 'sessionTimeoutMs'] as const;
+const CONNECTION = ['connect', 'root', 'namespace', 'auth', 'tls', 'logger'] as const;
 const KNOWN: readonly (keyof OutboxOptions)[] = [
-  ...([
-    'name',
-    'database',
-    'pool',
-    'table',
-    'commands',
-    'connect',
-    'root',
-    'namespace',
-    'auth',
-    'tls',
-    'logger',
-  ] as const),
+  'name',
+  'database',
+  'pool',
+  'table',
+  'commands',
+  ...CONNECTION,
   ...NUMBERS,
 ];
 const EXAMPLE = 'Example: postgres://app:PASSWORD@db.example.com/shop, or mysql://app:PASSWORD@db.example.com/shop.';

@@ -1,7 +1,7 @@
 import { eachLimited } from '@reeve/base';
 import type { ExportedRun } from '@reeve/task-index';
 import type { AuditEntry } from '@reeve/tasks/audit';
-import { type BlobBackend, hasBlob, parseBlobId, writeBlob } from '../blobs/blob-backend.ts';
+import { type BlobBackend, hasBlob, measureBlob, parseBlobId, writeBlob } from '../blobs/blob-backend.ts';
 import { SqlBlobCatalog } from '../blobs/blob-catalog.ts';
 import type { BlobEntry } from '../blobs/blob-fate.ts';
 import { toBlobKey } from '../blobs/needed-blobs.ts';
@@ -117,7 +117,7 @@ export class HistoryRestore {
       if (taskId === undefined) return;
       const entry = { namespace, id, bytes, taskId, uploadedAt: now, checkAt: now, releasedAt: null, erased: 0 };
       entries.set(blob, entry);
-      if (content === 'missing' || (await hasWhole(this.#backend, blob))) return;
+      if (content === 'missing' || (await measureBlob(this.#backend, toBlobKey(blob))) === blob.bytes) return;
       if (content === 'deleted') return void deleted.push(entry);
       await this.#store(toBlobKey(blob), await content());
       added += 1;
@@ -183,11 +183,6 @@ export class HistoryRestore {
     if (this.#backend.kind !== 'postgres') return replace(this.#backend);
     await this.#driver.transaction((sql) => replace(new PostgresBackend(sql)));
   }
-}
-
-async function hasWhole(backend: BlobBackend, blob: RestoredBlob): Promise<boolean> {
-  const released = new AbortController();
-  return (await backend.get(toBlobKey(blob), released.signal).finally(() => released.abort()))?.bytes === blob.bytes;
 }
 
 /** One insert takes runs of distinct tasks, so a task's second run goes into the second batch. */

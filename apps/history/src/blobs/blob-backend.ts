@@ -35,10 +35,14 @@ export async function finishWrites(writes: readonly Promise<unknown>[]): Promise
   await Promise.all(writes);
 }
 
-/** Does not read the content. */
-export async function hasBlob(backend: BlobBackend, key: string): Promise<boolean> {
+/** Returns the size of a blob that exists, without reading its content. */
+export async function measureBlob(backend: BlobBackend, key: string): Promise<number | undefined> {
   const released = new AbortController();
-  return (await backend.get(key, released.signal).finally(() => released.abort())) !== undefined;
+  return (await backend.get(key, released.signal).finally(() => released.abort()))?.bytes;
+}
+
+export async function hasBlob(backend: BlobBackend, key: string): Promise<boolean> {
+  return (await measureBlob(backend, key)) !== undefined;
 }
 
 export function writeBlob(backend: BlobBackend, key: string, data: Buffer): Promise<void> {

@@ -3,7 +3,7 @@ import { findPayloadBlob, type TaskId } from '@reeve/tasks';
 import { type Driver, type Sql, toList } from '../database/driver.ts';
 import { STORED_RUN_COLUMNS, type StoredRun, toArchivedRun } from '../database/rows.ts';
 import type { BlobEntry, BlobFate } from './blob-fate.ts';
-import type { NeededBlob } from './needed-blobs.ts';
+import { type NeededBlob, toBlobKey } from './needed-blobs.ts';
 
 const ROWS_PER_STATEMENT = 200;
 const ROWS_PER_PAGE = 1_000;
@@ -30,29 +30,11 @@ export interface BlobTotals {
 
 type AdoptedEntry = Pick<BlobEntry, 'namespace' | 'uploadedAt' | 'checkAt'>;
 
-/** The collector's list of blobs. Downloads do not need it, and a listing of the store repairs it. */
-export interface BlobCatalog {
-  /** An entry that exists only takes a larger size, because a listing can find a blob during its upload. */
-  add(entries: readonly BlobEntry[]): Promise<void>;
-  /** Marks the entries of these tasks that have this `uploadedAt` as erased, and sets their `checkAt`. */
-  markErased(taskIds: readonly TaskId[], entry: AdoptedEntry): Promise<void>;
-  /** Returns some of the entries to check, the most overdue first. */
-  listDue(now: number): Promise<readonly BlobEntry[]>;
-  /** Skips the entries that have changed since they were listed. */
-  settle(fates: ReadonlyMap<BlobEntry, BlobFate>): Promise<void>;
-  /** Returns the ids of the blobs that the archived runs of these tasks refer to. */
-  listArchived(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>>;
-  readTotals(): Promise<readonly BlobTotals[]>;
-  /** Lists the entries of all namespaces that are not given up, in pages. */
-  listAll(): AsyncIterable<readonly NeededBlob[]>;
-  /** Returns the entries of the newest tasks that are not given up. */
-  listNewest(count: number): Promise<readonly NeededBlob[]>;
-  /** Records that an operator has accepted the loss of these entries, so that no task waits for them. */
-  giveUp(blobs: readonly NeededBlob[]): Promise<void>;
-  listGivenUp(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>>;
-}
+/** Without the private members, so that the simulator can keep one in memory. */
+export type BlobCatalog = Pick<SqlBlobCatalog, keyof SqlBlobCatalog>;
 
-export class SqlBlobCatalog implements BlobCatalog {
+/** The collector's list of blobs. Downloads do not need it, and a listing of the store repairs it. */
+export class SqlBlobCatalog {
   readonly #driver: Driver;
   readonly #additions: GroupCommit<BlobEntry, void>;
 
@@ -61,10 +43,12 @@ export class SqlBlobCatalog implements BlobCatalog {
     this.#additions = new GroupCommit((entries) => driver.transaction((sql) => insertEntries(sql, entries)));
   }
 
+  /** An entry that exists only takes a larger size, because a listing can find a blob during its upload. */
   add(entries: readonly BlobEntry[]): Promise<void> {
     return this.#additions.add(entries);
   }
 
+  /** Marks the entries of these tasks that have this `uploadedAt` as erased, and sets their `checkAt`. */
   markErased(taskIds: readonly TaskId[], { namespace, uploadedAt, checkAt }: AdoptedEntry): Promise<void> {
     return this.#driver.transaction(async (sql) => {
       for (const some of chunk(taskIds, ROWS_PER_STATEMENT)) {
@@ -75,6 +59,7 @@ export class SqlBlobCatalog implements BlobCatalog {
     });
   }
 
+  /** Returns some of the entries to check, the most overdue first. */
   listDue(now: number): Promise<readonly BlobEntry[]> {
     return this.#driver.query(
       `SELECT ${COLUMNS} FROM reeve_blobs WHERE check_at <= ? ORDER BY check_at LIMIT ${ROWS_PER_STATEMENT}`,
@@ -82,6 +67,7 @@ export class SqlBlobCatalog implements BlobCatalog {
     );
   }
 
+  /** Skips the entries that have changed since they were listed. */
   settle(fates: ReadonlyMap<BlobEntry, BlobFate>): Promise<void> {
     // Uploads wait for this transaction, so it takes a few statements instead of one round trip for each entry.
     return this.#driver.transaction(async (sql) => {
@@ -94,10 +80,10 @@ export class SqlBlobCatalog implements BlobCatalog {
           sql,
           some.flatMap(([entry, fate]) => (fate === 'delete' ? [] : { entry, fate })),
         );
-        const releasedAt = new Map(some.map(([entry]) => [toKey(entry), entry.releasedAt]));
+        const releasedAt = new Map(some.map(([entry]) => [toBlobKey(entry), entry.releasedAt]));
         const before = [...deleted, ...updated].map((row) => ({
           ...row,
-          releasedAt: releasedAt.get(toKey(row)) ?? null,
+          releasedAt: releasedAt.get(toBlobKey(row)) ?? null,
         }));
         await addToTotals(sql, before, -1);
         await addToTotals(sql, updated, 1);
@@ -105,6 +91,7 @@ export class SqlBlobCatalog implements BlobCatalog {
     });
   }
 
+  /** Returns the ids of the blobs that the archived runs of these tasks refer to. */
   async listArchived(namespace: string, taskIds: readonly TaskId[]): Promise<ReadonlySet<string>> {
     const rows = await this.#driver.query<StoredRun>(
       `SELECT ${STORED_RUN_COLUMNS} FROM reeve_runs WHERE namespace = ? AND task_id IN ${toList(taskIds)} AND blob_bytes > 0`,
@@ -122,6 +109,7 @@ export class SqlBlobCatalog implements BlobCatalog {
     );
   }
 
+  /** Lists the entries of all namespaces that are not given up, in pages. */
   async *listAll(): AsyncIterable<readonly NeededBlob[]> {
     const text = `${NEEDED} WHERE (task_id, namespace, id) > (?, ?, ?) AND given_up IS NULL
       ORDER BY task_id, namespace, id LIMIT ${ROWS_PER_PAGE}`;
@@ -134,10 +122,12 @@ export class SqlBlobCatalog implements BlobCatalog {
     }
   }
 
+  /** Returns the entries of the newest tasks that are not given up. */
   listNewest(count: number): Promise<readonly NeededBlob[]> {
     return this.#driver.query(`${NEEDED} WHERE given_up IS NULL ORDER BY task_id DESC LIMIT ${count}`);
   }
 
+  /** Records that an operator has accepted the loss of these entries, so that no task waits for them. */
   giveUp(blobs: readonly NeededBlob[]): Promise<void> {
     const text = 'UPDATE reeve_blobs SET given_up = 1 WHERE task_id = ? AND namespace = ? AND id = ?';
     return this.#driver.transaction(async (sql) => {
@@ -152,10 +142,6 @@ export class SqlBlobCatalog implements BlobCatalog {
     );
     return new Set(rows.map(({ id }) => id));
   }
-}
-
-function toKey({ namespace, id }: BlobEntry): string {
-  return `${namespace}/${id}`;
 }
 
 /** The values of `VERSION`, which select an entry unless it has changed since it was listed. */
@@ -200,16 +186,16 @@ async function raiseSizes(sql: Sql, entries: readonly BlobEntry[]): Promise<void
     `SELECT ${COLUMNS} FROM reeve_blobs WHERE task_id IN ${toList(taskIds)}`,
     taskIds,
   );
-  const sizes = new Map(rows.map((row) => [toKey(row), row.bytes]));
+  const sizes = new Map(rows.map((row) => [toBlobKey(row), row.bytes]));
   const text = `UPDATE reeve_blobs SET bytes = ? WHERE task_id = ? AND namespace = ? AND id = ? AND bytes = ? RETURNING ${COLUMNS}`;
   for (const entry of entries) {
-    const known = sizes.get(toKey(entry));
+    const known = sizes.get(toBlobKey(entry));
     if (known === undefined || known >= entry.bytes) continue;
     const [raised] = await sql.query<BlobEntry>(text, [entry.bytes, entry.taskId, entry.namespace, entry.id, known]);
     if (raised === undefined) continue;
     await addToTotals(sql, [{ ...raised, bytes: known }], -1);
     await addToTotals(sql, [raised], 1);
-    sizes.set(toKey(entry), entry.bytes);
+    sizes.set(toBlobKey(entry), entry.bytes);
   }
 }
 
@@ -218,8 +204,7 @@ async function addToTotals(sql: Sql, entries: readonly BlobEntry[], sign: 1 | -1
   const changes = ['blobs', 'bytes', 'live_bytes'].map(
     (name) => `${name} = reeve_blob_totals.${name} + excluded.${name}`,
   );
-  for (const namespace of new Set(entries.map((entry) => entry.namespace))) {
-    const own = entries.filter((entry) => entry.namespace === namespace);
+  for (const [namespace, own] of Map.groupBy(entries, (entry) => entry.namespace)) {
     await sql.query(
       `INSERT INTO reeve_blob_totals (namespace, blobs, bytes, live_bytes) VALUES (?, ?, ?, ?)
         ON CONFLICT (namespace) DO UPDATE SET ${changes}`,

@@ -72,11 +72,8 @@ export class BlobCollector {
   async #collect(): Promise<'more' | undefined> {
     const { catalog, backend, guard, clock } = this.#context;
     const due = await catalog.listDue(clock.now());
-    for (const namespace of new Set(due.map((entry) => entry.namespace))) {
-      const fates = await this.#decide(
-        namespace,
-        due.filter((entry) => entry.namespace === namespace),
-      );
+    for (const [namespace, entries] of Map.groupBy(due, (entry) => entry.namespace)) {
+      const fates = await this.#decide(namespace, entries);
       // Verify the store before deleting. A wrong database lacks the runs that still refer to a blob, and a wrong
       // bucket would leave the real blob behind.
       await guard.verify();

@@ -29,9 +29,7 @@ export function toUpload(data: Buffer): BlobUpload {
 }
 
 export async function collect(chunks: BlobContent['chunks']): Promise<Buffer> {
-  const all: Buffer[] = [];
-  for await (const chunk of chunks) all.push(chunk);
-  return Buffer.concat(all);
+  return Buffer.concat(await Array.fromAsync(chunks));
 }
 
 /** Withholds the last chunk of an upload with a wrong size or hash, so that no store completes it. */

@@ -9,6 +9,7 @@ import {
   LOST_BLOBS_ADVICE,
   listFolders,
   readAll,
+  readBlobReferences,
   toPermitName,
 } from '@reeve/task-store';
 import {
@@ -25,16 +26,15 @@ import type { BlobCatalog } from './blob-catalog.ts';
 import {
   type BlobContent,
   type BlobUpload,
-  type BlobVerdict,
   checkDownload,
   collect,
   TransferError,
   verifyUpload,
 } from './blob-content.ts';
 import type { BlobEntry, BlobTimes } from './blob-fate.ts';
-import { isAwaited } from './missing-blob.ts';
 import { areCoordinatorsReplicated, UNREPLICATED } from './replication.ts';
 import type { StoreGuard } from './store-guard.ts';
+import type { StoreMonitor } from './store-monitor.ts';
 
 const READ = { timeoutMs: 2_000 };
 const DELETES_IN_FLIGHT = 8;
@@ -56,12 +56,7 @@ export interface BlobContext extends BlobStore {
 }
 
 interface ServiceContext extends BlobContext {
-  /** Called with the store's error, or without one after a success. */
-  readonly onTransfer?: (kind: 'get' | 'put', error?: unknown) => void;
-  /** Called when a download has been compared with the hash that its client expects. */
-  readonly onChecked?: (id: string, verdict: BlobVerdict) => void;
-  /** Called when an upload is refused because of `isOnOneDisk`. */
-  readonly onUnreplicated?: () => void;
+  readonly monitor?: Pick<StoreMonitor, 'noteTransfer' | 'noteContent' | 'noteUnreplicated'>;
   /** Called when a task waits for a blob that the store lacks. */
   readonly onMissing?: (namespace: string, taskId: TaskId) => void;
 }
@@ -109,16 +104,16 @@ export class BlobService {
     if (refusal !== undefined)
       return toResponse('unavailable', `History has the wrong blob store. ${refusal.message}.`);
     if (call.do === 'get') return this.#download(call);
-    const { client, isOnOneDisk, onUnreplicated } = this.#context;
+    const { client, isOnOneDisk, monitor } = this.#context;
     if (isOnOneDisk && (await areCoordinatorsReplicated(client, READ))) {
-      onUnreplicated?.();
+      monitor?.noteUnreplicated();
       return toResponse('unreplicated', UNREPLICATED);
     }
     return call.do === 'put' ? this.#upload(call, tree) : this.#uploadBatch(call, tree);
   }
 
   async #download(call: BlobCall & { readonly do: 'get' }): Promise<BlobResponse | BlobContent> {
-    const { backend, guard, onMissing, onChecked } = this.#context;
+    const { backend, guard, onMissing, monitor } = this.#context;
     const { namespace, id, bytes, sha256, signal } = call;
     const taskId = parseBlobId(id)?.taskId;
     if (taskId === undefined) return toResponse('missing', 'No such blob.');
@@ -127,7 +122,10 @@ export class BlobService {
     if (content !== undefined && content.bytes >= bytes)
       return sha256 === undefined
         ? content
-        : { ...content, chunks: checkDownload(content, { bytes, sha256 }, (verdict) => onChecked?.(id, verdict)) };
+        : {
+            ...content,
+            chunks: checkDownload(content, { bytes, sha256 }, (verdict) => monitor?.noteContent(id, verdict)),
+          };
     await guard.verify();
     if (!(await isAwaited(this.#context, { namespace, taskId, id }))) return toResponse('missing', 'No such blob.');
     onMissing?.(namespace, taskId);
@@ -136,13 +134,13 @@ export class BlobService {
 
   /** Reports how the store's part of a transfer has ended, unless the client has ended it. */
   async #observe<T>(call: BlobCall, work: Promise<T>): Promise<T> {
-    const { onTransfer } = this.#context;
+    const { monitor } = this.#context;
     const kind = call.do === 'get' ? 'get' : 'put';
     const result = await work.catch((error: unknown) => {
-      if (!(error instanceof TransferError) && call.signal?.aborted !== true) onTransfer?.(kind, error);
+      if (!(error instanceof TransferError) && call.signal?.aborted !== true) monitor?.noteTransfer(kind, error);
       throw error;
     });
-    onTransfer?.(kind);
+    monitor?.noteTransfer(kind);
     return result;
   }
 
@@ -220,6 +218,16 @@ export class BlobService {
         'taskIds' in erasure ? erasure.taskIds.includes(taskId) : erasure.namespace === namespace,
       );
   }
+}
+
+/** Whether a task waits for a blob that the store lacks: it refers to the blob, and no operator has given that up. */
+export async function isAwaited(
+  { client, root, catalog }: Pick<BlobContext, 'client' | 'root' | 'catalog'>,
+  { namespace, taskId, id }: Pick<BlobEntry, 'namespace' | 'taskId' | 'id'>,
+): Promise<boolean> {
+  const own = (await readBlobReferences(client, new Layout(namespaceRoot({ root, namespace })), [taskId])).get(taskId);
+  if (own === undefined || (own !== 'unreadable' && !own.some((blob) => blob.id === id))) return false;
+  return !(await catalog.listGivenUp(namespace, [taskId])).has(id);
 }
 
 export function toResponse(status: keyof typeof BLOB_STATUS, text: string): BlobResponse {

@@ -322,9 +322,7 @@ async function readKeys(sql: Sql, namespace: string, runs: readonly NewRun[]): P
     `SELECT task_id, run, finished_at, bytes FROM reeve_runs WHERE namespace = ? AND task_id IN ${toList(runs)}`,
     [namespace, ...runs.map(({ taskId }) => taskId)],
   );
-  const byTask = new Map<TaskId, RunKey[]>();
-  for (const key of keys) if (byTask.get(key.task_id)?.push(key) === undefined) byTask.set(key.task_id, [key]);
-  return byTask;
+  return Map.groupBy(keys, (key) => key.task_id);
 }
 
 function readOldest(sql: Sql, namespace: string, before = Number.MAX_SAFE_INTEGER + 1): Promise<RunKey[]> {
@@ -342,8 +340,8 @@ async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<
       ORDER BY expires_at LIMIT ${DELETED_PER_STEP}`,
     [namespace, toTime(now)],
   );
-  for (const run of new Set(keys.map((key) => key.run))) {
-    const taskIds = keys.filter((key) => key.run === run).map((key) => key.task_id);
+  for (const [run, own] of Map.groupBy(keys, (key) => key.run)) {
+    const taskIds = own.map((key) => key.task_id);
     await sql.query(
       `${ERASE_BLOBS} AND task_id IN ${toList(taskIds)} AND uploaded_at <= ${CLOCK_SKEW_MS} + (SELECT finished_at
         FROM reeve_runs WHERE task_id = reeve_blobs.task_id AND namespace = reeve_blobs.namespace AND run = ?)`,
@@ -358,8 +356,8 @@ async function deleteExpired(sql: Sql, namespace: string, now: number): Promise<
 }
 
 async function deleteKeys(sql: Sql, namespace: string, keys: readonly RunKey[]): Promise<void> {
-  for (const run of new Set(keys.map((key) => key.run))) {
-    const taskIds = keys.filter((key) => key.run === run).map((key) => key.task_id);
+  for (const [run, own] of Map.groupBy(keys, (key) => key.run)) {
+    const taskIds = own.map((key) => key.task_id);
     await deleteRuns(sql, namespace, { where: `task_id IN ${toList(taskIds)} AND run = ?`, values: [...taskIds, run] });
   }
 }

@@ -33,19 +33,11 @@ const BEGIN_WRITE = `${BEGIN}; SELECT pg_advisory_xact_lock(${WRITE_LOCK})`;
 export function openPostgres(url: string, logger: Logger): Driver {
   const pool = createPool(url, logger);
   let adapt: ((sql: Sql) => Sql) | undefined;
-  const withClient = async <T>(work: (client: pg.PoolClient, sql: Sql) => Promise<T>): Promise<T> => {
-    const client = await pool.connect();
-    try {
+  const withClient = <T>(work: (client: pg.PoolClient, sql: Sql) => Promise<T>): Promise<T> =>
+    pool.use(async (client) => {
       adapt ??= await transact(client, BEGIN_READ, () => adaptToEncoding(toSql(client)));
-      const result = await work(client, adapt(toSql(client)));
-      client.release();
-      return result;
-    } catch (error) {
-      // Closing the connection rolls back, even if the server does not answer.
-      client.release(true);
-      throw error;
-    }
-  };
+      return work(client, adapt(toSql(client)));
+    });
   const transaction: Driver['transaction'] = (work) =>
     withClient((client, sql) => transact(client, BEGIN_WRITE, () => work(sql)));
   return {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
+import querystring from 'node:querystring';
 import { isLoopback, messageOf } from '@reeve/base';
 import type { PoolOptions } from 'mysql2/promise';
 import { OutboxError } from '../outbox-error.ts';
@@ -23,9 +24,10 @@ export function parseMysqlUrl(text: string): { readonly config: PoolOptions; rea
   const config = {
     host,
     port: Number(url.port || 3306),
-    user: decode(url.username),
-    password: decode(url.password),
-    database: decode(url.pathname.slice(1)),
+    // Unlike `decodeURIComponent`, it keeps a `%` that starts no escape.
+    user: querystring.unescape(url.username),
+    password: querystring.unescape(url.password),
+    database: querystring.unescape(url.pathname.slice(1)),
     ...(socketPath && { socketPath }),
     ...toTls(given, socketPath ? 'localhost' : host),
   };
@@ -53,11 +55,6 @@ function toTls(given: ReadonlyMap<string, string>, host: string): Pick<PoolOptio
   } catch (error) {
     throw invalidUrl(messageOf(error), 'Check the path and its permissions.');
   }
-}
-
-/** A `%` that starts no escape stands for itself. */
-function decode(text: string): string {
-  return text.replace(/(?:%[\da-f]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString());
 }
 
 function invalidUrl(reason: string, advice: string): OutboxError {

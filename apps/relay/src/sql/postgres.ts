@@ -27,18 +27,8 @@ export function openPostgres(url: string, onIgnored: (parameters: readonly strin
   const targets = parsePostgresUrl(url, process.env);
   onIgnored(targets.ignored.filter((name) => name !== 'schema'));
   const pool = new PostgresPool(targets, { fallback_application_name: 'reeve-outbox', keepAlive: true });
-  const query = async (sql: string, signal: AbortSignal) => {
-    const client = await pool.connect();
-    try {
-      const result = await untilAborted(() => client.query(sql), signal);
-      client.release();
-      return result;
-    } catch (error) {
-      // Discard the connection, so that the next statement connects again and finds a new primary.
-      client.release(true);
-      throw error;
-    }
-  };
+  const query = (sql: string, signal: AbortSignal) =>
+    pool.use((client) => untilAborted(() => client.query(sql), signal));
   return { ...createDriver(query, () => pool.close()), schema: targets.schema };
 }
 

@@ -16,7 +16,20 @@ export class PostgresPool {
     this.#servers = servers.map((transports) => transports.map((one) => createPool({ ...shared, ...one })));
   }
 
-  async connect(): Promise<pg.PoolClient> {
+  /** Lends a connection. A failure closes it, which rolls back even if the server does not answer, and finds a new primary. */
+  async use<T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> {
+    const client = await this.#connect();
+    try {
+      const result = await work(client);
+      client.release();
+      return result;
+    } catch (error) {
+      client.release(true);
+      throw error;
+    }
+  }
+
+  async #connect(): Promise<pg.PoolClient> {
     const failures = new Map<pg.Pool, unknown>();
     const tryPool = async (pool: pg.Pool | undefined) => {
       if (pool === undefined || failures.has(pool)) return undefined;

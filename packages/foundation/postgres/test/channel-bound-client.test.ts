@@ -29,7 +29,7 @@ test.each([
   const { port } = server.address() as AddressInfo;
   const target = { host: '127.0.0.1', port, user: 'ada', password: 'made-up', Client: ChannelBoundClient };
   const pool = new PostgresPool({ servers: [[target]], needsPrimary: false, ignored: [] }, {});
-  await expect(pool.connect()).rejects.toThrow('offers no channel binding');
+  await expect(pool.use(async () => {})).rejects.toThrow('offers no channel binding');
   expect(await replies.promise).toEqual([]);
   await pool.close();
   server.close();

@@ -10,8 +10,7 @@ export function sumHeldResources(rows: IndexRows): ReadonlyMap<string, Resources
     const needs = rows.kinds.at(cells.kind[cell] as number)?.needs;
     const workerId = rows.workers.at(cells.worker[cell] as number)?.workerId;
     if (needs === undefined || workerId === undefined) continue;
-    const sums = held.get(workerId) ?? new Map<string, number>();
-    held.set(workerId, sums);
+    const sums = held.getOrInsertComputed(workerId, () => new Map());
     for (const [name, amount] of Object.entries(needs)) {
       // Amounts have three decimals, so rounding removes only the floating-point error.
       sums.set(name, Math.round(((sums.get(name) ?? 0) + amount * (cells.tasks[cell] as number)) * 1_000) / 1_000);

@@ -30,12 +30,9 @@ export function countKeyLoads(rows: IndexRows, now: number): KeyLoads {
     if (keys === OTHER_KEYS) uncounted += runs + waits;
     else
       for (const key of keys) {
-        const load = loads.get(key);
-        if (load === undefined) loads.set(key, { key, running: runs, ready: waits });
-        else {
-          load.running += runs;
-          load.ready += waits;
-        }
+        const load = loads.getOrInsert(key, { key, running: 0, ready: 0 });
+        load.running += runs;
+        load.ready += waits;
       }
   }
   return { keys: [...loads.values()], uncounted };

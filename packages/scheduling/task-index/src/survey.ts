@@ -98,7 +98,7 @@ function countInto(
   }
 }
 
-function toStateCounts(counts: Uint32Array): StateCounts {
+export function toStateCounts(counts: Uint32Array): StateCounts {
   const states = STATES.filter((state) => state !== 'gone');
   return Object.fromEntries(states.map((state) => [state, counts[STATE_NUMBERS[state]]])) as unknown as StateCounts;
 }

@@ -2,7 +2,7 @@ import type { IndexRows } from './columns/index-rows.ts';
 import { PHASES, type Phase, phaseAt } from './phases.ts';
 import type { IndexFilter } from './search/index-filter.ts';
 import { selectRows } from './search/row-filter.ts';
-import type { StateCounts } from './survey.ts';
+import { type StateCounts, toStateCounts } from './survey.ts';
 import { STATE_NUMBERS, STATES } from './task-row.ts';
 
 /** Numbers of tasks. The phases add up to `states.waiting`. */
@@ -16,10 +16,9 @@ export interface TaskCounts {
 export function countTasks(rows: IndexRows, filter: IndexFilter, now: number): TaskCounts {
   const tallies = { states: new Uint32Array(STATES.length), phases: new Uint32Array(PHASES.length), now };
   for (const block of selectRows(rows, filter).oldestFirst()) countInto(tallies, block, rows);
-  const states = STATES.map((state, number) => [state, tallies.states[number]]).filter(([state]) => state !== 'gone');
   return {
     tasks: tallies.states.reduce((sum, count) => sum + count, 0),
-    states: Object.fromEntries(states) as StateCounts,
+    states: toStateCounts(tallies.states),
     phases: Object.fromEntries(PHASES.map((phase, number) => [phase, tallies.phases[number]])) as TaskCounts['phases'],
   };
 }

@@ -10,4 +10,4 @@ export {
 } from './nestjs/decorators.ts';
 export type * from './nestjs/module-options.ts';
 export { ReeveModule } from './nestjs/reeve-module.ts';
-export { ReeveWorkers } from './nestjs/reeve-workers.ts';
+export { ReeveWorkers } from './nestjs/worker-lifecycle.ts';

@@ -1,6 +1,6 @@
 import { DoNotRetry } from '@reeve/sdk-core/handlers';
 import { setReturnCheck } from '@reeve/sdk-core/handlers/return-check';
-import { ReeveError } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { type AiContext, NAME_LENGTH_MAX } from './ai-context.ts';
 import type { RequestedCall, ToolResult, WrappedTool } from './tool-call.ts';
 
@@ -22,8 +22,9 @@ export class AiPass {
   /** @throws ReeveError `invalid_argument` */
   static open(context: AiContext, caller: string): AiPass {
     if (typeof context?.step !== 'function' || typeof context.stream !== 'function') {
-      const message = `${caller} requires the context of a durable handler as its second argument. Declare the handler with durableHandler().`;
-      throw new ReeveError({ code: 'invalid_argument' }, message);
+      throw invalidArgument(
+        `${caller} requires the context of a durable handler as its second argument. Declare the handler with durableHandler().`,
+      );
     }
     const pass = passes.get(context.step) ?? new AiPass();
     passes.set(context.step, pass);

@@ -1,6 +1,7 @@
 import { type Backoff, backoffMs } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
-import { openTask, ReeveError, readTokenTaskId } from '@reeve/sdk-core/http';
+import { openTask, readTokenTaskId } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import type { ChatRequestOptions, ChatTransport, UIMessage, UIMessageChunk } from 'ai';
 import { CHAT_STREAM } from './chat-chunks.ts';
 import { type AttachableChat, ChatSession } from './chat-session.ts';
@@ -68,7 +69,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
 
   constructor(options: ReeveChatTransportOptions<Message>) {
     if (typeof options?.send !== 'function' || typeof options.resume !== 'function' || !options.console)
-      throw invalid('ReeveChatTransport requires the options `console`, `send` and `resume`.');
+      throw invalidArgument('ReeveChatTransport requires the options `console`, `send` and `resume`.');
     this.#options = options;
   }
 
@@ -136,7 +137,7 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
       }
       if (!found) return undefined;
       if (!Array.isArray(found.messages))
-        throw invalid(
+        throw invalidArgument(
           '`resume` must return { token, messages }, with the messages that `send` has received for the task.',
         );
       return { turn: this.#openTurn(chatId, found.token), messages: found.messages };
@@ -147,22 +148,18 @@ export class ReeveChatTransport<Message extends UIMessage = UIMessage> implement
     const { console, fetch, resume, stream = CHAT_STREAM } = this.#options;
     const taskId = typeof token === 'string' ? readTokenTaskId(token) : undefined;
     if (taskId === undefined)
-      throw invalid('`send`, `resume` and `retry` must return a token from task.createToken().');
+      throw invalidArgument('`send`, `resume` and `retry` must return a token from task.createToken().');
     const refresh = async () => (await resume({ chatId, taskId }))?.token ?? '';
     return new ChatTurn({ task: openTask({ console, token, refresh, ...(fetch && { fetch }) }), taskId, stream });
   }
 
   #getSession(chatId: string): ChatSession {
     if (this.#attached?.chatId === chatId) return this.#attached.session;
-    const error = invalid(
+    const error = invalidArgument(
       'The transport is not attached to this chat. Write transport.attach(useChat({ transport })), with one transport for each chat.',
     );
     // Log it too, because the AI SDK only stores it in `chat.error`, which a page under development may not show.
     console.error(error);
     throw error;
   }
-}
-
-function invalid(message: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument' }, message);
 }

@@ -1,5 +1,6 @@
 import { codeOf, deferred } from '@reeve/base';
 import { type BrowserTask, type FollowedEvent, ReeveError } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { TaskWaits } from '../browser/task-waits.ts';
 import type { ChatChunk, Piece } from './chat-chunks.ts';
 
@@ -115,8 +116,9 @@ export class ChatTurn {
 
   #add(step: string | undefined, chunk: ChatChunk | Piece): void {
     if (typeof chunk?.type !== 'string') {
-      const message = `The stream "${this.#stream}" has a value that is not a UI message chunk. Write other values to another stream.`;
-      throw new ReeveError({ code: 'invalid_argument' }, message);
+      throw invalidArgument(
+        `The stream "${this.#stream}" has a value that is not a UI message chunk. Write other values to another stream.`,
+      );
     }
     if (chunk.type !== 'piece') return void this.entries.push({ step, chunk });
     const json = (this.#pieces.get(step) ?? '') + chunk.json;

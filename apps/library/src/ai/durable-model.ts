@@ -1,5 +1,5 @@
 import { DoNotRetry, type StepOptions } from '@reeve/sdk-core/handlers';
-import { ReeveError } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { type AiContext, combineSignals, createCancellationCheck, failAsChanged } from './ai-context.ts';
 import { AiPass } from './ai-pass.ts';
 import { CHAT_STREAM, type ChatChunk, writeChunk } from './chat-chunks.ts';
@@ -60,8 +60,9 @@ export function durableModel<Model extends ProviderModel>(
   options: DurableModelOptions = {},
 ): Pick<Model, keyof ProviderModel> {
   if (typeof model?.doStream !== 'function') {
-    const message = "durableModel() requires a model object, such as openai('gpt-5') or gateway('openai/gpt-5').";
-    throw new ReeveError({ code: 'invalid_argument' }, message);
+    throw invalidArgument(
+      "durableModel() requires a model object, such as openai('gpt-5') or gateway('openai/gpt-5').",
+    );
   }
   const steps = new ModelSteps(model, context, options);
   const wrapped: ProviderModel = {

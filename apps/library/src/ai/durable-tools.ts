@@ -1,5 +1,5 @@
 import type { StepContext } from '@reeve/sdk-core/handlers';
-import { ReeveError } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { type AiContext, createCancellationCheck } from './ai-context.ts';
 import { AiPass } from './ai-pass.ts';
 import {
@@ -27,8 +27,9 @@ export function durableTools<Tools extends Readonly<Record<string, object>>>(
   const pass = AiPass.open(context, 'durableTools()');
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(tools, name));
   if (unknown !== undefined) {
-    const message = `durableTools() has options for "${unknown.slice(0, 200)}", which is not a tool. List options by tool, as in { search: { retries: 2 } }.`;
-    throw new ReeveError({ code: 'invalid_argument' }, message);
+    throw invalidArgument(
+      `durableTools() has options for "${unknown.slice(0, 200)}", which is not a tool. List options by tool, as in { search: { retries: 2 } }.`,
+    );
   }
   const checkCancellation = createCancellationCheck(context);
   const wrapped = Object.entries(tools as Readonly<Record<string, Tool>>).map(([toolName, tool]) => {
@@ -76,9 +77,9 @@ function createCallbacks({ tool, toolName }: WrappedTool, pass: AiPass, execute:
 export function getToolStep(call: { readonly toolCallId: string }): StepContext {
   const step = toolSteps.get(call);
   if (step !== undefined) return step;
-  const message =
-    "getToolStep() requires the second argument of a tool's execute(). Wrap the tool with durableTools().";
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(
+    "getToolStep() requires the second argument of a tool's execute(). Wrap the tool with durableTools().",
+  );
 }
 
 /**

@@ -1,4 +1,5 @@
 import { type BrowserTask, openTask, ReeveError, readTokenTaskId } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import type { OpenWait } from '@reeve/tasks';
 
 /** A task that the browser reads from the console, with a task token. */
@@ -70,10 +71,7 @@ function openRoute(current: () => TaskRoute, task: BrowserTask): SourceTask {
   const requireAction = <Name extends keyof TaskActions>(name: Name) => {
     const action = current()[name];
     if (action !== undefined) return action as NonNullable<TaskActions[Name]>;
-    throw new ReeveError(
-      { code: 'invalid_argument' },
-      `With \`url\`, pass a \`${name}\` function that calls your application.`,
-    );
+    throw invalidArgument(`With \`url\`, pass a \`${name}\` function that calls your application.`);
   };
   return {
     follow: (options) => task.follow(options),

@@ -1,6 +1,7 @@
 import { codeOf, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { type FollowedEvent, ReeveError } from '@reeve/sdk-core/http';
+import type { FollowedEvent } from '@reeve/sdk-core/http';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import type { OpenWait } from '@reeve/tasks';
 import { IDLE, StreamChunks, type TaskSnapshot } from './task-snapshot.ts';
 import { openSource, type SourceTask, type TaskSource, toTaskKey } from './task-source.ts';
@@ -79,8 +80,9 @@ export class TaskStore {
       wait === undefined ? open.signals.includes(name) : open.name === wait,
     );
     if (other !== undefined) {
-      const message = `Several waits accept the signal "${name}". Name one, as in sendSignal(name, payload, { wait: wait.name }).`;
-      throw new ReeveError({ code: 'invalid_argument' }, message);
+      throw invalidArgument(
+        `Several waits accept the signal "${name}". Name one, as in sendSignal(name, payload, { wait: wait.name }).`,
+      );
     }
     return found !== undefined && this.#waits.answer(found, () => task.sendSignal(name, payload, { wait: found }));
   }
@@ -90,8 +92,7 @@ export class TaskStore {
   };
 
   #open(): SourceTask {
-    if (this.#key === undefined)
-      throw new ReeveError({ code: 'invalid_argument' }, 'There is no task yet: pass a token or a URL.');
+    if (this.#key === undefined) throw invalidArgument('There is no task yet: pass a token or a URL.');
     this.#task ??= openSource(() => this.#source);
     return this.#task;
   }

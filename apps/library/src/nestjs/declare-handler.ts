@@ -9,7 +9,7 @@ import {
 } from '../index.ts';
 import { invalidSetup } from './invalid-setup.ts';
 
-// A global symbol, because an application may load both the CommonJS and the ES module of this package.
+// A global symbol, so that two copies of this package recognize each other's declarations.
 const DECLARED = Symbol.for('reeve.nestjs.declared');
 
 /** The argument of `declareHandler()`: the options of `@Process()`, with a name. */

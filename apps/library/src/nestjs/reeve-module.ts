@@ -5,8 +5,7 @@ import { connect, Reeve } from '../index.ts';
 import { invalidSetup } from './invalid-setup.ts';
 import type { ReeveModuleAsyncOptions, ReeveModuleOptions, ReeveOptionsFactory } from './module-options.ts';
 import { createNestLogger } from './nest-logger.ts';
-import { ReeveWorkers } from './reeve-workers.ts';
-import { DRAIN_MODULE, MODULE_OPTIONS, RUNNING_WORKERS, WORKER_MODULE } from './worker-lifecycle.ts';
+import { DRAIN_MODULE, MODULE_OPTIONS, ReeveWorkers, RUNNING_WORKERS, WORKER_MODULE } from './worker-lifecycle.ts';
 
 /** Provides the `Reeve` client to all modules, and runs the application's `@Process()` methods. Import it once. */
 // biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class.

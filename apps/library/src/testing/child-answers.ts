@@ -14,6 +14,7 @@ import {
 import { buildCommonSpec, buildSpec, checkStoredTask } from '@reeve/sdk/requests';
 import { childId } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 
 /** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
@@ -130,16 +131,8 @@ export class ChildAnswers {
     if (request.do === 'read_activity') return {};
     if (request.do === 'read_work') return { isInPlace: true, hasOpenUndo: false, wasInterrupted: false };
     if (request.do === 'find_rewound_run') return undefined;
-    if (
-      request.do === 'submit_step' ||
-      request.do === 'resume_step' ||
-      request.do === 'open_record' ||
-      request.do === 'record' ||
-      request.do === 'list_stopping' ||
-      request.do === 'read_waits' ||
-      request.do === 'list_hosts'
-    )
-      throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');
+    if (!('taskId' in request) || ['resume_step', 'list_stopping', 'read_waits'].includes(request.do))
+      throw invalidArgument('Only workflows can submit steps');
     const child = this.#children.get(request.taskId);
     if (child === undefined && request.do === 'read_step') return undefined;
     if (child === undefined) throw new ReeveError({ code: 'task_unknown' }, `Task ${request.taskId} does not exist.`);

@@ -1,28 +1,18 @@
-import { silent } from '@reeve/base';
+import { chunk } from '@reeve/base';
 import { APPLICATION_VALUES, decodeValue } from '@reeve/base/values';
-import {
-  type AttemptRequests,
-  type AttemptResult,
-  type AttemptSpec,
-  BundleAttempts,
-  HandlerCatalog,
-  InProcessExecutor,
-  WorkerHooks,
-} from '@reeve/execution/pool';
+import { type AttemptResult, type AttemptSpec, BundleAttempts } from '@reeve/execution/pool';
 import {
   type AsStored,
   defineWorker,
   type Handler,
   newTaskId,
-  ReeveError,
   type TaskError,
   type TaskId,
   type WorkerDefinition,
 } from '@reeve/sdk';
 import { encodePayload, findBatching, requireKnownOptions, toAttemptOptions } from '@reeve/sdk-core/in-handler';
-import { VALUE_BYTES_MAX } from '@reeve/tasks';
-
-const GRACE_MS = 2_000;
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
+import { TestExecutor } from './test-executor.ts';
 
 /** Options of `runBatch()`. */
 export interface RunBatchOptions {
@@ -63,64 +53,31 @@ export async function runBatch<Input, Payload, Result>(
   requireKnownOptions(options, { of: 'runBatch()', known: ['key', 'worker'] });
   const { size, by } = findBatching(Object(handler))?.policy ?? {};
   if (size === undefined || !Array.isArray(payloads))
-    throw invalid('runBatch() takes the result of batchHandler(), and an array of payloads.');
+    throw invalidArgument('runBatch() takes the result of batchHandler(), and an array of payloads.');
   if ((by === undefined) !== (options.key === undefined))
-    throw invalid('Pass the option "key" exactly if the batch handler has "by".');
+    throw invalidArgument('Pass the option "key" exactly if the batch handler has "by".');
   const specs = payloads.map((payload) =>
     toSpec(handler as Handler, payload, by === undefined ? {} : { [by]: `${options.key}` }),
   );
-  const calls = new TestCalls(handler as Handler, options.worker);
-  for (let at = 0; at < specs.length; at += size) await calls.run(specs.slice(at, at + size));
-  const items = specs.map((spec) => toItemRun(calls.results.get(spec) as AttemptResult) as ItemRun<Result>);
-  return { items, batches: calls.batches, log: calls.log };
-}
-
-/** Calls a batch handler on a worker's executor, one bundle at a time. */
-class TestCalls {
-  readonly results = new Map<AttemptSpec, AttemptResult>();
-  readonly batches: number[] = [];
-  log = '';
-  readonly #executor: InProcessExecutor;
-  readonly #hooks = new WorkerHooks(({ hook, reason }) =>
-    process.emitWarning(`${hook} failed: ${reason}`, 'ReeveWarning'),
+  const worker = new TestExecutor(
+    defineWorker({ ...options.worker, handlers: { [toName(handler as Handler)]: handler } }),
   );
-  #onEnd: (end: AttemptResult) => void = () => {};
-
-  constructor(handler: Handler, worker: WorkerDefinition | undefined) {
-    const definition = defineWorker({ ...worker, handlers: { [toName(handler)]: handler } });
-    const ignore = () => {};
-    const output: AttemptRequests['output'] = (_, pieces) => {
-      for (const { text } of pieces) this.log += text;
-    };
-    const limits = { graceMs: GRACE_MS, resultBytesMax: VALUE_BYTES_MAX };
-    this.#executor = new InProcessExecutor(
-      { ...limits, handlers: this.#hooks.attach(definition), logger: silent, detectsStalls: false },
-      {
-        // The context of a batch handler makes no other requests.
-        requests: { output, progress: ignore } as Partial<AttemptRequests> as AttemptRequests,
-        handlers: new HandlerCatalog(),
-        finished: (_, end) => this.#onEnd(end),
-        waitChanged: (spec, state) => state === 'resuming' && this.#executor.resume(spec),
-        slotsChanged: ignore,
-        handlersLoaded: ignore,
-      },
-    );
-  }
-
-  async run(specs: readonly AttemptSpec[]): Promise<void> {
+  const results = new Map<AttemptSpec, AttemptResult>();
+  const batches: number[] = [];
+  const call = async (batch: readonly AttemptSpec[]): Promise<void> => {
     const bundles = new BundleAttempts();
-    const joined = bundles.join(specs);
-    const { promise, resolve } = Promise.withResolvers<AttemptResult>();
-    this.#onEnd = resolve;
-    this.batches.push(specs.length);
-    this.#executor.tryStart(joined, 1);
-    const ends = bundles.split(joined, await promise);
-    await this.#hooks.settled();
+    const joined = bundles.join(batch);
+    batches.push(batch.length);
+    const ends = bundles.split(joined, await worker.run(joined));
+    await worker.hooks.settled();
     for (const [id, half] of Map.groupBy(ends, ([, end]) => (end.kind === 'failed' ? end.half?.id : undefined))) {
-      if (id === undefined) for (const [spec, end] of half) this.results.set(spec, end);
-      else await this.run(half.map(([spec]) => spec));
+      if (id === undefined) for (const [spec, end] of half) results.set(spec, end);
+      else await call(half.map(([spec]) => spec));
     }
-  }
+  };
+  for (const batch of chunk(specs, size)) await call(batch);
+  const items = specs.map((spec) => toItemRun(results.get(spec) as AttemptResult) as ItemRun<Result>);
+  return { items, batches, log: worker.log };
 }
 
 function toName({ name }: Handler): string {
@@ -149,8 +106,4 @@ function toSpec(handler: Handler, payload: unknown, tags: AttemptSpec['tags']): 
 function toItemRun(end: AttemptResult): ItemRun {
   if (end.kind === 'succeeded') return { outcome: 'succeeded', result: decodeValue(end.result, 'result') };
   return { outcome: end.retry === 'later' ? 'deferred' : 'failed', error: end.error };
-}
-
-function invalid(message: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument' }, message);
 }

@@ -28,19 +28,10 @@ export async function runDurable(
   const recorded = (options.steps ?? []).map(({ startedAt, finishedAt = startedAt }) => finishedAt);
   const startedAt = recorded.length === 0 ? Date.now() : Math.max(...recorded);
   const context = { submittedAt: options.steps?.[0]?.startedAt ?? startedAt, ...options.context };
+  const common = { ...options, context, steps, taskId, startedAt, retry };
   const start = (crash?: VirtualTaskOptions['crash'], probe?: VirtualTaskOptions['probe']) => {
     const childAnswers = new ChildAnswers(options.children ?? {}, taskId);
-    return runTrial(definition, payload, {
-      ...options,
-      context,
-      steps,
-      taskId,
-      startedAt,
-      retry,
-      childAnswers,
-      crash,
-      probe,
-    });
+    return runTrial(definition, payload, { ...common, childAnswers, crash, probe });
   };
   if (crashTest === false) return (await start()).run;
   return runCrashTest(start, crashTest === true ? {} : crashTest);

@@ -9,11 +9,11 @@ import {
   type HandlerParts,
   isWorkerDefinition,
   type OmittedPayload,
-  ReeveError,
   type RunContext,
   type WorkerDefinition,
 } from '@reeve/sdk';
-import { encodePayload, FALLBACK_HANDLER, isDurable, quoteValue } from '@reeve/sdk-core/in-handler';
+import { encodePayload, FALLBACK_HANDLER, isDurable } from '@reeve/sdk-core/in-handler';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import type { DurableRun, RunDurableOptions } from './durable-run-types.ts';
 import { runDurable } from './run-durable.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
@@ -74,7 +74,7 @@ export async function runHandler(
   const [payload, options] = [copyArgument(value), takeRunOptions(given)];
   const { worker } = options;
   if (worker !== undefined && !isWorkerDefinition(worker)) {
-    throw new ReeveError({ code: 'invalid_argument' }, 'The option worker must be the result of defineWorker().');
+    throw invalidArgument('The option worker must be the result of defineWorker().');
   }
   const own = defineWorker({ handlers: toHandlers(handler, worker?.handlers ?? {}), middleware: options.middleware });
   // Rejects a payload that could not be submitted.
@@ -85,8 +85,9 @@ export async function runHandler(
   if (Object.values(own.handlers).some(isDurable)) return runDurable(definition, stored, options);
   const misplaced = DURABLE_OPTIONS.find((name) => (options as RunDurableOptions)[name] !== undefined);
   if (misplaced === undefined) return new TestRun(definition, options).run(stored);
-  const message = `The option ${quoteValue(misplaced)} requires a handler that was declared with durableHandler().`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(
+    `The option ${quoteValue(misplaced)} requires a handler that was declared with durableHandler().`,
+  );
 }
 
 type Subject = string | Handler | HandlerParts<unknown, unknown, unknown> | HandlerFunction;
@@ -107,6 +108,5 @@ function toHandlers(subject: Subject, listed: WorkerDefinition['handlers']): obj
   const fallback = listed[FALLBACK_HANDLER];
   if (fallback !== undefined) return { [subject]: { ...fallback, name: subject } };
   const known = Object.keys(listed).join(', ') || 'none';
-  const message = `Unknown handler "${subject.slice(0, 200)}". Handlers in the option worker: ${known}.`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(`Unknown handler "${subject.slice(0, 200)}". Handlers in the option worker: ${known}.`);
 }

@@ -5,9 +5,10 @@ import { resolve } from 'node:path';
 import { requirePosix } from '@reeve/base/platform';
 import { setTimeout } from '@reeve/base/timers';
 import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
-import { connect as connectTo, isWorkerDefinition, type Reeve, ReeveError, type WorkerDefinition } from '@reeve/sdk';
+import { connect as connectTo, isWorkerDefinition, type Reeve, type WorkerDefinition } from '@reeve/sdk';
 import { UNSECURED } from '@reeve/sdk-core/connecting';
 import { requireKnownOptions } from '@reeve/sdk-core/in-handler';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 
@@ -88,11 +89,10 @@ function startServer(options: TestServerOptions): ChildProcess {
   requirePosix('startReeve()');
   const program = createRequire(import.meta.url).resolve('#test-server');
   // Detached, so that Ctrl-C reaches only the test. The server exits after the test does.
-  const server = spawn(process.execPath, [program, JSON.stringify(options)], {
+  return spawn(process.execPath, [program, JSON.stringify(options)], {
     detached: true,
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
-  return server;
 }
 
 async function waitUntilReady(server: ChildProcess): Promise<string> {
@@ -102,7 +102,7 @@ async function waitUntilReady(server: ChildProcess): Promise<string> {
     server.once('error', (error) => fail(error.message));
     server.once('exit', (code, signal) => fail(`it exited with ${signal ?? `exit code ${code}`}`));
   });
-  if (message.kind === 'failed') throw new ReeveError({ code: 'invalid_argument' }, message.message);
+  if (message.kind === 'failed') throw invalidArgument(message.message);
   // A test that forgets `stop()` can still exit.
   server.unref();
   server.channel?.unref();

@@ -1,16 +1,12 @@
-import { silent } from '@reeve/base';
 import { decodeValue } from '@reeve/base/values';
 import {
   type AttemptRequests,
   type AttemptResult,
   type AttemptSpec,
   abortError,
-  HandlerCatalog,
-  InProcessExecutor,
   limitDeferral,
   MemoryStreams,
   toFailure,
-  WorkerHooks,
 } from '@reeve/execution/pool';
 import {
   type HandlerDefaults,
@@ -21,12 +17,10 @@ import {
   type WorkerDefinition,
 } from '@reeve/sdk';
 import { toAttemptOptions } from '@reeve/sdk-core/in-handler';
-import { VALUE_BYTES_MAX } from '@reeve/tasks';
 import { ChildAnswers } from './child-answers.ts';
 import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
+import { TestExecutor } from './test-executor.ts';
 import type { VirtualTask } from './virtual-task.ts';
-
-const GRACE_MS = 2_000;
 
 /** The state of a durable task, which outlives a run when a crash test replays it. */
 interface DurableParts {
@@ -35,21 +29,15 @@ interface DurableParts {
   readonly task: VirtualTask;
 }
 
-/**
- * Runs all attempts of one task on a worker's executor. It uses no attempt pool, because a pool dispatches with
- * `setImmediate`, which never fires under fake timers.
- */
+/** Runs all attempts of one task. */
 export class TestRun {
   readonly #options: RunHandlerOptions;
   readonly #name: string;
   readonly #defaults: HandlerDefaults;
   readonly #taskId: TaskId;
   readonly #task: VirtualTask | undefined;
-  readonly #executor: InProcessExecutor;
+  readonly #worker: TestExecutor;
   readonly #children: ChildAnswers;
-  readonly #hooks = new WorkerHooks(({ hook, reason }) =>
-    process.emitWarning(`${hook} failed: ${reason}`, 'ReeveWarning'),
-  );
   readonly #progress: { fraction: number; note?: string }[] = [];
   readonly #deferrals: { delayMs?: number; key?: string }[] = [];
   readonly #streams = new MemoryStreams();
@@ -57,8 +45,6 @@ export class TestRun {
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
   #failures = 0;
-  #log = '';
-  #onEnd: (end: AttemptResult) => void = () => {};
 
   /** @param definition lists only the handler under test */
   constructor(definition: WorkerDefinition, options: RunHandlerOptions, durable?: DurableParts) {
@@ -69,22 +55,9 @@ export class TestRun {
     this.#defaults = definition.handlers[this.#name]?.defaults ?? {};
     this.#saved = { state: options.saved };
     this.#children = durable?.childAnswers ?? new ChildAnswers(options.children ?? {}, this.#taskId);
-    const attached = this.#hooks.attach({
-      ...definition,
-      middleware: [this.#observe, ...(definition.middleware ?? [])],
-    });
-    const handlers = new Map([...attached].map(([name, one]) => [name, { ...one, replayHooks: durable?.task }]));
-    const limits = { graceMs: options.graceMs ?? GRACE_MS, resultBytesMax: VALUE_BYTES_MAX };
-    this.#executor = new InProcessExecutor(
-      { ...limits, handlers, logger: silent, detectsStalls: false },
-      {
-        requests: this.#buildRequests(),
-        handlers: new HandlerCatalog(),
-        finished: (_, end) => this.#onEnd(end),
-        waitChanged: (spec, state) => state === 'resuming' && this.#executor.resume(spec),
-        slotsChanged: () => {},
-        handlersLoaded: () => {},
-      },
+    this.#worker = new TestExecutor(
+      { ...definition, middleware: [this.#observe, ...(definition.middleware ?? [])] },
+      { requests: this.#buildRequests(), graceMs: options.graceMs, replayHooks: durable?.task },
     );
   }
 
@@ -94,7 +67,7 @@ export class TestRun {
       const restarts = this.#task?.restarts ?? [];
       const spec = this.#buildSpec(restarts.length === 0 ? payload : restarts.at(-1), attempts - 1);
       const ended = await this.#attempt(spec);
-      await this.#hooks.settled();
+      await this.#worker.hooks.settled();
       const before = restarts.length;
       if (this.#task !== undefined && (await this.#task.resume())) {
         if (restarts.length > before) this.#failures = 0;
@@ -104,12 +77,8 @@ export class TestRun {
       if (end === undefined) continue;
       if (end.kind === 'succeeded')
         return { outcome: 'succeeded', result: decodeValue(end.result, 'result'), ...this.#summary(attempts) };
-      const {
-        error,
-        retry,
-        tryAfterMs: delayMs,
-        holdKey: key,
-      } = limitDeferral(end, { repeat: spec.repeat, deferrals: this.#deferrals.length });
+      const limited = limitDeferral(end, { repeat: spec.repeat, deferrals: this.#deferrals.length });
+      const { error, retry, tryAfterMs: delayMs, holdKey: key } = limited;
       if (retry === 'later') {
         this.#deferrals.push({ ...(delayMs !== undefined && { delayMs }), ...(key !== undefined && { key }) });
         continue;
@@ -130,7 +99,7 @@ export class TestRun {
       ...streamed,
       ...deferrals,
       progress: this.#progress,
-      log: this.#log,
+      log: this.#worker.log,
       children,
       ...(this.#children.emitted.length > 0 && { emitted: this.#children.emitted }),
       ...this.#thrown,
@@ -141,18 +110,15 @@ export class TestRun {
   async #attempt(spec: AttemptSpec): Promise<AttemptResult> {
     const { signal } = this.#options;
     if (this.#task?.isUndoing !== true) this.#thrown = undefined;
-    const cancel = () => (this.#task === undefined ? this.#executor.abort(spec, 'cancelled') : this.#task.cancel());
+    const cancel = () =>
+      this.#task === undefined ? this.#worker.executor.abort(spec, 'cancelled') : this.#task.cancel();
     if (signal?.aborted) {
       // A durable handler runs once more, to clean up.
       if (this.#task === undefined) return toFailure(abortError('cancelled'));
       cancel();
     }
-    const ended = new Promise<AttemptResult>((resolve) => {
-      this.#onEnd = resolve;
-    });
     signal?.addEventListener('abort', cancel, { once: true });
-    this.#executor.tryStart(spec, 1);
-    return ended.finally(() => signal?.removeEventListener('abort', cancel));
+    return this.#worker.run(spec).finally(() => signal?.removeEventListener('abort', cancel));
   }
 
   #buildSpec(payload: unknown, earlierAttempts: number): AttemptSpec {
@@ -182,7 +148,7 @@ export class TestRun {
     };
   }
 
-  #buildRequests(): AttemptRequests {
+  #buildRequests(): Partial<AttemptRequests> {
     return {
       child: (_, request) => this.#children.answer(request),
       // A durable handler gets its journal from `VirtualTask` instead.
@@ -191,10 +157,6 @@ export class TestRun {
         this.#saved = { ...checkpoint, state };
         return 'saved';
       },
-      output: (_, pieces) => {
-        for (const { text } of pieces) this.#log += text;
-      },
-      progress: () => {},
       stream: (_, write) => this.#streams.write(write),
       flush: async () => this.#streams.failure,
     };
@@ -212,7 +174,7 @@ export class TestRun {
     // A worker skips states that follow each other quickly.
     const publishEach = (state: unknown) => {
       publish?.(state);
-      void this.#executor.findCaller()?.streams?.flush();
+      void this.#worker.executor.findCaller()?.streams?.flush();
     };
     Object.defineProperty(context, 'publish', { value: publishEach });
     try {

@@ -3,8 +3,9 @@ import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { deferred, findDurationAdvice, toDurationMs } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { WaitConditions } from '@reeve/execution/runtime';
-import { type JournalEntry, type OpenWait, ReeveError, type WakeConditions } from '@reeve/sdk';
-import { isSignalName, quoteValue, SIGNAL_NAME_RULE } from '@reeve/sdk-core/in-handler';
+import type { JournalEntry, OpenWait, WakeConditions } from '@reeve/sdk';
+import { isSignalName, SIGNAL_NAME_RULE } from '@reeve/sdk-core/in-handler';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import { findBareRefusal } from '@reeve/tasks/waits';
 import type { RejectedSignal, RunDurableOptions, ScriptedSignal } from './durable-run-types.ts';
 
@@ -75,7 +76,7 @@ export class VirtualTime {
     const { startedAt, signals = [], cancelAfter, stopAfter } = options;
     this.#options = options;
     this.#now = startedAt;
-    if (!Array.isArray(signals)) throw invalid(`The option signals must be a list. ${SIGNALS_EXAMPLE}`);
+    if (!Array.isArray(signals)) throw invalidArgument(`The option signals must be a list. ${SIGNALS_EXAMPLE}`);
     this.#signals = signals.map((signal) => toSentSignal(signal, startedAt));
     this.#cancelAt = startedAt + toMs(cancelAfter, 'cancelAfter');
     this.#stopAt = startedAt + toMs(stopAfter, 'stopAfter');
@@ -272,24 +273,16 @@ export function awaitClockChange(): Promise<void> {
 const SIGNALS_EXAMPLE = "Example: signals: [{ name: 'approve', payload: { by: 'ada' }, after: '2d' }].";
 
 function toSentSignal(signal: ScriptedSignal, startedAt: number): SentSignal {
-  const {
-    name,
-    payload,
-    wait,
-    id,
-    after = wait === undefined ? 0 : undefined,
-    ...others
-  } = typeof signal === 'object' ? { ...signal } : { name: undefined };
+  const { name, payload, wait, id, after = wait === undefined ? 0 : undefined } = signal;
   if (!isSignalName(name)) {
-    throw invalid(`Invalid signal name ${quoteValue(name)}. Use ${SIGNAL_NAME_RULE}. ${SIGNALS_EXAMPLE}`);
+    throw invalidArgument(`Invalid signal name ${quoteValue(name)}. Use ${SIGNAL_NAME_RULE}. ${SIGNALS_EXAMPLE}`);
   }
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw invalid(`Unknown key ${quoteValue(unknown)} in signal "${name}". ${SIGNALS_EXAMPLE}`);
   if (wait !== undefined && (typeof wait !== 'string' || wait === ''))
-    throw invalid(`Invalid wait ${quoteValue(wait)} in signal "${name}". Use the name of a waitForSignal() call.`);
+    throw invalidArgument(
+      `Invalid wait ${quoteValue(wait)} in signal "${name}". Use the name of a waitForSignal() call.`,
+    );
   if (id !== undefined && (typeof id !== 'string' || id === ''))
-    throw invalid(`Invalid id ${quoteValue(id)} in signal "${name}". Use a non-empty string.`);
+    throw invalidArgument(`Invalid id ${quoteValue(id)} in signal "${name}". Use a non-empty string.`);
   const at = after === undefined ? undefined : startedAt + toMs(after, `"after" of signal "${name}"`);
   return { name, payload, wait, id, at };
 }
@@ -299,9 +292,5 @@ function toMs(duration: unknown, name: string): number {
   const ms = toDurationMs(duration);
   if (ms !== undefined && ms >= 0) return ms;
   const advice = findDurationAdvice(duration) ?? "Use milliseconds, or a duration such as '30s' or '3d'.";
-  throw invalid(`Invalid ${name}: ${quoteValue(duration)}. ${advice}`);
-}
-
-function invalid(message: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(`Invalid ${name}: ${quoteValue(duration)}. ${advice}`);
 }

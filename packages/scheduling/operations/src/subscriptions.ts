@@ -1,7 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { runIn, type Session, type SessionWork } from '@reeve/sdk-core/connection/session-access';
 import { toQueue } from '@reeve/sdk-core/events/emitter';
 import { type EventDefinition, requireEventName } from '@reeve/sdk-core/events/event';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
@@ -10,24 +9,23 @@ import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-che
 import { MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import { EventStore } from '@reeve/task-store';
 import type { EventSubscription, Layout } from '@reeve/tasks';
+import { changeSetting, type SettingOptions } from './limits/change-setting.ts';
 
 /** Lists and removes the stored subscriptions of handlers to events. Workers add them. */
 export class Subscriptions {
-  readonly #connection: ReconnectingClient;
-  readonly #layout: Layout;
+  readonly #session: Session;
 
-  constructor(connection: ReconnectingClient, layout: Layout) {
-    this.#connection = connection;
-    this.#layout = layout;
+  constructor(session: Session) {
+    this.#session = session;
   }
 
   /** Lists the subscriptions, sorted by event and handler. */
   async list(given?: CallOptions): Promise<readonly EventSubscription[]> {
-    const [layout, options] = [this.#layout, takeOptions(given, 'subscriptions.list()')];
-    return this.#connection.run(async (client, request) => {
+    const read: SessionWork<readonly EventSubscription[]> = async (client, layout, request) => {
       const workers = await new MembershipReader(client, layout, request).workers();
       return readSubscriptions(client, { layout, workers }, request);
-    }, options);
+    };
+    return runIn(this.#session, read, takeOptions(given, 'subscriptions.list()'));
   }
 
   /**
@@ -37,13 +35,13 @@ export class Subscriptions {
   async remove(
     event: string | EventDefinition<unknown, unknown>,
     handler: string,
-    given: CallOptions & { readonly by?: string | undefined } = {},
+    given?: SettingOptions,
   ): Promise<boolean> {
-    const { by, ...options } = takeOptions(given, 'subscriptions.remove()', ['by']);
-    const [connection, layout, name] = [this.#connection, this.#layout, requireEventName(event)];
+    const options = takeOptions(given, 'subscriptions.remove()', ['by']);
+    const name = requireEventName(event);
     if (typeof handler !== 'string')
       throw invalidArgument(`Expected the name of a handler; got ${quoteValue(handler)}.`);
-    const remove = async (client: Coordination, request: RequestOptions) => {
+    const remove = async (client: Coordination, layout: Layout, request: RequestOptions) => {
       const workers = await new MembershipReader(client, layout, request).workers();
       const offering = workers.find(({ record }) => record?.subscribed?.[handler] === name);
       if (offering === undefined)
@@ -52,11 +50,11 @@ export class Subscriptions {
       const message = `Worker ${offering.workerId} still subscribes handler ${quoteValue(handler)} to event "${name}".`;
       throw new ReeveError({ code: 'subscription_offered', advice }, message);
     };
-    const facts = { object: `handler:${handler}`, about: { event: name }, by, isChange: Boolean };
-    return audited(
-      { connection, root: layout.root },
+    const facts = { object: `handler:${handler}`, about: { event: name }, isChange: Boolean, options };
+    return changeSetting(
+      this.#session,
       { action: 'subscription.remove', call: 'subscriptions.remove()', ...facts },
-      () => connection.run(remove, options),
+      remove,
     );
   }
 }

@@ -1,7 +1,6 @@
 import { copyArgument } from '@reeve/base';
-import { childTime } from '@reeve/sdk-core/children/child-id';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { decryptReport } from '@reeve/sdk-core/encryption/tasks';
 import type { Schema } from '@reeve/sdk-core/handlers/schema';
 import { listNewParts, NEVER_STORED } from '@reeve/sdk-core/handlers/schema-output';
@@ -11,11 +10,9 @@ import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import { RETRY_OPTIONS } from '@reeve/sdk-core/results/handle-options';
 import type { SubmittedTask } from '@reeve/sdk-core/results/submitted-task';
 import type { RetryOptions, RetryPromise, ShareableTaskHandle } from '@reeve/sdk-core/results/task-handle';
-import { takeSignal } from '@reeve/sdk-core/submit/argument-checks';
+import { invalid, takeSignal } from '@reeve/sdk-core/submit/argument-checks';
 import { parseCopy } from '@reeve/sdk-core/submit/handler-name';
-import { invalid } from '@reeve/sdk-core/submit/invalid-task';
 import type { SubmitHandlerOptions } from '@reeve/sdk-core/submit/task-request';
-import { getCodec } from '@reeve/sdk-core/values/connection-codec';
 import { decodeDefinition } from '@reeve/sdk-core/values/stored-forms';
 import type { AnyDefinition, CheckedSteps, WorkflowInput } from '@reeve/sdk-core/workflows/workflow-definition';
 import {
@@ -25,9 +22,11 @@ import {
   type WorkflowReport,
 } from '@reeve/sdk-core/workflows/workflow-report';
 import { checkedCorrection, checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
-import { type Layout, parseFanOutKind, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
+import { childTime } from '@reeve/task-store/child-id';
+import { parseFanOutKind, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { ChildTask, Workflow } from '@reeve/workflows';
-import type { ListOptions, TaskPage } from './query/task-list.ts';
+import { listWithArchived } from './history/list-archived.ts';
+import { decryptPage, listLive } from './query/task-list.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
 export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, RetryOption>;
@@ -40,23 +39,22 @@ export interface RetryWorkflowOptions extends RetryOptions {
   readonly workflow?: AnyDefinition | undefined;
 }
 
-export interface WorkflowsOptions {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
-  readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<ShareableTaskHandle>;
-  readonly task: (taskId: string) => SubmittedTask;
-  readonly list: (options: ListOptions & CallOptions) => Promise<TaskPage>;
-  readonly listWithArchived: (options: ListOptions & CallOptions) => Promise<TaskPage>;
+/** The methods of the connection through which workflows are submitted and read. */
+interface TaskAccess {
+  submit(handler: string, payload: unknown, options: SubmitHandlerOptions): Promise<ShareableTaskHandle>;
+  task(taskId: string): ShareableTaskHandle;
 }
 
 const PAGE_SIZE = 1_000;
 
 /** Submits, inspects and retries workflows. A workflow is a task, so you wait for it and cancel it like any other. */
 export class Workflows {
-  readonly #options: WorkflowsOptions;
+  readonly #session: ReeveSession;
+  readonly #tasks: TaskAccess;
 
-  constructor(options: WorkflowsOptions) {
-    this.#options = options;
+  constructor(session: ReeveSession, tasks: TaskAccess) {
+    this.#session = session;
+    this.#tasks = tasks;
   }
 
   /**
@@ -88,26 +86,26 @@ export class Workflows {
   ): Promise<ShareableTaskHandle> {
     const [input, options] = [copyArgument(given), { ...copyArgument(own), signal: takeSignal(signal) }];
     const { schema, rest } = splitDefinition(copyArgument(definition));
-    const codec = getCodec(this.#options.connection);
+    const codec = this.#session.connection.codec;
     // A submit takes values, which its middleware may read.
     const workflow = decodeDefinition(codec, await checkedWorkflow(name, rest, { codec }));
     const parsed = schema ? await checkInput(name, schema, input) : input;
     const payload = { workflow, ...(parsed !== undefined && { input: parsed }) };
-    return this.#options.submit(workflowHandler(name), payload, options);
+    return this.#tasks.submit(workflowHandler(name), payload, options);
   }
 
   /** Returns the status of a workflow and its steps. Rejects with `task_unknown`, or `invalid_argument` for another kind of task. */
   async get(taskId: string, given: CallOptions = {}): Promise<WorkflowReport> {
     const options = takeOptions(given, 'workflows.get()');
-    const task = await this.#options.task(taskId).describe(options);
+    const task = await this.#tasks.task(taskId).describe(options);
     const report = await buildWorkflowReport(task, {
-      session: this.#options,
+      session: this.#session,
       options,
       // History also has the step tasks that a retry of a live workflow has replaced.
-      listChildren: (parent) => this.#listChildren(parent, options, task.archived ? 'listWithArchived' : 'list'),
-      readSteps: (parent) => this.#options.task(parent).steps(options),
+      listChildren: (parent) => this.#listChildren(parent, options, task.archived ? listWithArchived : listLive),
+      readSteps: (parent) => this.#tasks.task(parent).steps(options),
     });
-    return task.spec.encryptionKeyId === undefined ? report : decryptReport(this.#options.connection, report);
+    return task.spec.encryptionKeyId === undefined ? report : decryptReport(this.#session.connection, report);
   }
 
   /**
@@ -117,7 +115,7 @@ export class Workflows {
   async retry(taskId: string, given?: RetryWorkflowOptions): RetryPromise {
     const known = [...RETRY_OPTIONS, 'workflow'] as const;
     const { workflow: corrected, ...options } = takeOptions(given, 'workflows.retry()', known);
-    const task = await this.#options.task(taskId).describe({ signal: options.signal, timeoutMs: options.timeoutMs });
+    const task = await this.#tasks.task(taskId).describe({ signal: options.signal, timeoutMs: options.timeoutMs });
     const { name } = await readDefinition(task);
     if (task.archived === true) {
       const advice = `Run it again from the start, as a new workflow, with "reeve tasks retry ${task.taskId} --fresh".`;
@@ -129,24 +127,17 @@ export class Workflows {
         { code: 'invalid_argument', taskId: task.taskId },
         `Task ${task.taskId} is a sharded task or a broadcast, which has no definition to correct.`,
       );
-    const workflow =
-      corrected &&
-      (await checkedCorrection(name, splitDefinition(corrected).rest, {
-        work: task.spec.work,
-        codec: getCodec(this.#options.connection),
-      }));
-    return this.#options.task(taskId).retryWith({ workflow }, options) as RetryPromise;
+    const stored = { work: task.spec.work, codec: this.#session.connection.codec };
+    const workflow = corrected && (await checkedCorrection(name, splitDefinition(corrected).rest, stored));
+    return (this.#tasks.task(taskId) as SubmittedTask).retryWith({ workflow }, options) as RetryPromise;
   }
 
-  async #listChildren(
-    parent: TaskId,
-    options: CallOptions,
-    source: 'list' | 'listWithArchived' = 'list',
-  ): Promise<readonly ChildTask[]> {
+  async #listChildren(parent: TaskId, options: CallOptions, list: typeof listLive): Promise<readonly ChildTask[]> {
     const children: ChildTask[] = [];
     let before: TaskId | undefined;
     do {
-      const page = await this.#options[source]({ ...options, parent, limit: PAGE_SIZE, before });
+      const found = await list(this.#session, { filter: { parent: [parent] }, limit: PAGE_SIZE, before }, options);
+      const page = await decryptPage(this.#session.connection, found);
       if (page.incomplete) throw new ReeveError({ code: page.incomplete.code }, page.incomplete.message);
       children.push(...page.tasks.flatMap(({ spec, ...task }) => (spec ? toChildTask({ ...task, spec }) : [])));
       before = page.next;

@@ -31,7 +31,7 @@ export type {
   WaitsEvent,
 } from './streams/stream-types.ts';
 export type { SubmitSignal } from './submit/signal-submitter.ts';
-export type { SubmitManyOptions } from './submit/submitter.ts';
+export type { SubmitManyOptions } from './submit/submit-many.ts';
 export { newTaskId } from './submit/task-id.ts';
 export type { TaskRequest } from './submit/task-request.ts';
 export type { TokenOptions } from './tokens/token-options.ts';

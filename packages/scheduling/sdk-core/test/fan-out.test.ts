@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { WorkerRecord } from '@reeve/tasks';
-import { selectHosts } from '../src/children/broadcast-hosts.ts';
+import { selectHosts } from '../src/children/family-reads.ts';
 import { buildSpec, type TaskRequest } from '../src/submit/task-request.ts';
 import { listStepRequests } from '../src/workflows/workflow-request.ts';
 

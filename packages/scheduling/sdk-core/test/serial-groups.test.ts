@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
-import { groupInOrder } from '../src/submit/serial-groups.ts';
+import { groupInOrder } from '../src/submit/serial-order.ts';
 
 /** Each word is a task. Its letters are its serial keys, `!` gives it a unique key, and `-` is a plain task. */
 function group(words: string): string {

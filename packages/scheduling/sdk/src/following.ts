@@ -17,10 +17,8 @@ export {
 export { type ClusterState, readClusterState } from '@reeve/operations/query/cluster-state';
 export { type HandlerSummary, handlersOf } from '@reeve/operations/query/handler-summaries';
 export { surveyCluster } from '@reeve/operations/query/overview-reader';
-export { readSubscriptions } from '@reeve/operations/subscriptions';
 export { verifyBlobs } from '@reeve/operations/verify-blobs';
 export { listWebhookSecrets, WebhookKeyStore, type WebhookKeys } from '@reeve/operations/webhooks/webhook-keys';
-export { childTime } from '@reeve/sdk-core/children/child-id';
 export type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
 export { getSession } from '@reeve/sdk-core/connection/session-access';
 export type { EmitRequest } from '@reeve/sdk-core/events/emit-request';
@@ -48,13 +46,13 @@ export {
 export { Throttles } from '@reeve/sdk-core/settings/throttles';
 export { withSender } from '@reeve/sdk-core/signals/signals';
 export { createStreamResponse } from '@reeve/sdk-core/streams/stream-response';
-export { withCallerTrace } from '@reeve/sdk-core/submit/caller-trace';
-export { isNotifyUrl } from '@reeve/sdk-core/submit/notify-url';
+export { withCallerTrace } from '@reeve/sdk-core/submit/build-task';
+export { isNotifyUrl } from '@reeve/sdk-core/submit/task-request';
 export { seal, unseal } from '@reeve/sdk-core/tokens/seal';
 export { openToken, readTokenKey, sealToken, type TokenClaims } from '@reeve/sdk-core/tokens/task-token';
 export { parseTokenOptions } from '@reeve/sdk-core/tokens/token-options';
 export { readTokenTaskId } from '@reeve/sdk-core/tokens/token-text';
-export { type BucketStats, readBucketStats } from '@reeve/sdk-core/waiting/bucket-stats';
+export { type BucketStats, readBucketStats } from '@reeve/sdk-core/waiting/bucket-sample';
 export { explainTasks } from '@reeve/sdk-core/waiting/explain-tasks';
 export {
   type PausesAndLimits,
@@ -67,7 +65,11 @@ export {
   readQueueLimits,
   readQueuePauses,
 } from '@reeve/sdk-core/waiting/limits';
-export { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
+export {
+  decodeWorkerAnnouncement,
+  MembershipReader,
+  type WorkerChange,
+} from '@reeve/sdk-core/waiting/membership-reader';
 export {
   type Bucket,
   listFolders,
@@ -77,10 +79,6 @@ export {
 } from '@reeve/sdk-core/waiting/task-scan';
 export { buildExplainer, NO_PRIMARY, NO_TASK_FACTS } from '@reeve/sdk-core/waiting/waiting-facts';
 export { ChangeFeed } from '@reeve/sdk-core/watch/change-feed';
-export {
-  decodeWorkerAnnouncement,
-  type WorkerAnnouncement,
-  type WorkerChange,
-} from '@reeve/sdk-core/watch/worker-change';
 export { buildWorkflowReport } from '@reeve/sdk-core/workflows/workflow-report';
+export { childTime } from '@reeve/task-store/child-id';
 export { readTaskValue } from './read-task-value.ts';

@@ -10,11 +10,12 @@ export type {
   Tasks,
 } from '@reeve/operations/changes/tasks';
 export type { Breaker } from '@reeve/operations/limits/breaker-settings';
-export type { BreakerOptions, BreakerSubject, Breakers, SetBreakerOptions } from '@reeve/operations/limits/breakers';
-export type { KeyLimit, KeyLimitOptions, Keys, SetKeyLimitOptions } from '@reeve/operations/limits/key-limits';
-export type { QueueOptions, QueueReport, QueueSettings, Queues } from '@reeve/operations/limits/queues';
-export type { RateOptions, RateSubject, Rates, SetRateOptions } from '@reeve/operations/limits/rates';
-export type { TenantWeight, TenantWeights, WeightOptions } from '@reeve/operations/limits/weights';
+export type { BreakerSubject, Breakers, SetBreakerOptions } from '@reeve/operations/limits/breakers';
+export type { SettingOptions } from '@reeve/operations/limits/change-setting';
+export type { KeyLimit, Keys, SetKeyLimitOptions } from '@reeve/operations/limits/key-limits';
+export type { QueueReport, QueueSettings, Queues } from '@reeve/operations/limits/queues';
+export type { RateSubject, Rates, SetRateOptions } from '@reeve/operations/limits/rates';
+export type { TenantWeight, TenantWeights } from '@reeve/operations/limits/weights';
 export type {
   CreatedNamespace,
   DeleteNamespaceOptions,
@@ -31,6 +32,7 @@ export type {
 } from '@reeve/operations/query/overview';
 export type { ReleaseSummary } from '@reeve/operations/query/releases';
 export type { ListOptions, PageOptions, TaskPage, TaskSummary } from '@reeve/operations/query/task-list';
+export type { BackfilledTick, BackfillOptions } from '@reeve/operations/schedules/backfill';
 export {
   type ApplyOptions,
   type ApplyReport,
@@ -43,7 +45,7 @@ export type {
   ScheduledTaskRequest,
   ScheduleRequest,
 } from '@reeve/operations/schedules/schedule-request';
-export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from '@reeve/operations/schedules/schedules';
+export type { PutReport, Schedules } from '@reeve/operations/schedules/schedules';
 export type { TaskFate } from '@reeve/operations/schedules/task-fates';
 export type { Subscriptions } from '@reeve/operations/subscriptions';
 export type { Webhooks } from '@reeve/operations/webhooks/webhooks';
@@ -103,7 +105,7 @@ export type {
 export { checkTask } from '@reeve/sdk-core/submit/check-task';
 export type { SubmitContext, SubmitMiddleware } from '@reeve/sdk-core/submit/middleware';
 export type { SubmitSignal } from '@reeve/sdk-core/submit/signal-submitter';
-export type { SubmitManyOptions } from '@reeve/sdk-core/submit/submitter';
+export type { SubmitManyOptions } from '@reeve/sdk-core/submit/submit-many';
 export * from '@reeve/sdk-core/submit/task-id';
 export type {
   CommandRequest,

@@ -5,7 +5,7 @@ import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { TaskReport } from '@reeve/sdk-core/results/task-handle';
 import { unwrapResult } from '@reeve/sdk-core/results/task-result';
 import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
-import { readPayload } from '@reeve/sdk-core/values/read-payload';
+import { readPayload } from '@reeve/sdk-core/values/large-values';
 import { type BlobReference, findEntryBlob } from '@reeve/tasks';
 import type { Reeve } from './reeve.ts';
 

@@ -1,8 +1,9 @@
 import { openAt } from '@reeve/access';
 import { copyArgument, type Logger, silent } from '@reeve/base';
+import { APPLICATION_VALUES } from '@reeve/base/values';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
 import { Tasks } from '@reeve/operations/changes/tasks';
-import { listLive, listWithArchived } from '@reeve/operations/history/list-archived';
+import { listDecoded } from '@reeve/operations/history/list-archived';
 import { Breakers } from '@reeve/operations/limits/breakers';
 import { Keys } from '@reeve/operations/limits/key-limits';
 import { Queues } from '@reeve/operations/limits/queues';
@@ -13,7 +14,7 @@ import { buildOverview } from '@reeve/operations/query/build-overview';
 import type { Overview } from '@reeve/operations/query/overview';
 import { surveyCluster } from '@reeve/operations/query/overview-reader';
 import { listReleases, type ReleaseSummary } from '@reeve/operations/query/releases';
-import { decryptPage, type ListOptions, type TaskPage } from '@reeve/operations/query/task-list';
+import type { ListOptions, TaskPage } from '@reeve/operations/query/task-list';
 import { Schedules } from '@reeve/operations/schedules/schedules';
 import { Subscriptions } from '@reeve/operations/subscriptions';
 import { Webhooks } from '@reeve/operations/webhooks/webhooks';
@@ -23,7 +24,7 @@ import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import { resolveSecurity } from '@reeve/sdk-core/connection/connection-security';
 import { recordTarget, resolveNamespace, resolveTarget } from '@reeve/sdk-core/connection/connection-target';
 import { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
-import { keepSession, type ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { keepSession, type ReeveSession, runIn } from '@reeve/sdk-core/connection/session-access';
 import { shareSession } from '@reeve/sdk-core/connection/shared-sessions';
 import type { EncryptionOptions } from '@reeve/sdk-core/encryption/keyring';
 import { openKeyring } from '@reeve/sdk-core/encryption/node-cipher';
@@ -42,34 +43,37 @@ import { FinalStatuses } from '@reeve/sdk-core/results/final-statuses';
 import { type FindQuery, findTask } from '@reeve/sdk-core/results/find-task';
 import { type HandleContext, SubmittedTask } from '@reeve/sdk-core/results/submitted-task';
 import { FILTER_FIELDS, toIndexFilter } from '@reeve/sdk-core/results/task-filter';
-import type { RetryOptions, RetryPromise, ShareableTaskHandle, TaskHandle } from '@reeve/sdk-core/results/task-handle';
+import type { ShareableTaskHandle, TaskHandle } from '@reeve/sdk-core/results/task-handle';
 import {
   isSubmitSignal,
+  mapRequests,
   requireMilliseconds,
   requireOptions,
   takeSignal,
 } from '@reeve/sdk-core/submit/argument-checks';
 import { checkedName, requireDurable, requireName } from '@reeve/sdk-core/submit/handler-name';
-import { mapRequests } from '@reeve/sdk-core/submit/invalid-task';
 import {
   requireMiddleware,
   type SubmitMiddleware,
   submitManyThrough,
   submitThrough,
 } from '@reeve/sdk-core/submit/middleware';
-import type { SubmitArgument } from '@reeve/sdk-core/submit/submit-argument';
 import {
   checkTasks,
   type Intake,
   resolveBatchMax,
   type SubmitManyOptions,
-  Submitter,
-} from '@reeve/sdk-core/submit/submitter';
+  submitInBatches,
+} from '@reeve/sdk-core/submit/submit-many';
+import { Submitter } from '@reeve/sdk-core/submit/submitter';
 import { takeRequest } from '@reeve/sdk-core/submit/take-request';
 import { taskIdOf } from '@reeve/sdk-core/submit/task-id';
-import type { SubmitCommandOptions, SubmitHandlerOptions, TaskRequest } from '@reeve/sdk-core/submit/task-request';
-import type { Placed } from '@reeve/sdk-core/submit/unique-submitter';
-import { enableCodec, getCodec } from '@reeve/sdk-core/values/connection-codec';
+import type {
+  SubmitArgument,
+  SubmitCommandOptions,
+  SubmitHandlerOptions,
+  TaskRequest,
+} from '@reeve/sdk-core/submit/task-request';
 import { decodeReport, encodeSignalPayload } from '@reeve/sdk-core/values/stored-forms';
 import { type MasterSummary, MembershipReader, type WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 import { ChangeFeed, type WatchOptions } from '@reeve/sdk-core/watch/change-feed';
@@ -78,7 +82,7 @@ import { NamespaceStore, toWriteLimit } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 
 export { withoutAudit } from '@reeve/sdk-core/audit/audited';
-export { withStoredForms } from '@reeve/sdk-core/values/connection-codec';
+export { withStoredForms } from '@reeve/sdk-core/connection/session-access';
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -122,8 +126,6 @@ const CONNECT_OPTIONS = Object.keys({
 
 /** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
 export class Reeve {
-  readonly #connection: ReconnectingClient;
-  readonly #layout: Layout;
   readonly #submitter: Submitter;
   readonly #emitter: ConnectionEmitter;
   readonly #session: ReeveSession;
@@ -159,34 +161,25 @@ export class Reeve {
     middleware: readonly SubmitMiddleware[] = [],
   ) {
     const history = new HistoryClient(connection, layout);
-    this.#session = { connection, layout, history };
-    keepSession(this, this.#session);
-    enableAudit(connection);
-    enableCodec(connection);
-    this.queues = new Queues(this.#session);
-    this.tasks = new Tasks(this.#session);
-    this.#connection = connection;
-    this.#layout = layout;
-    this.#middleware = middleware;
-    this.#submitter = new Submitter(connection, layout, () => currentTask(ownTask));
-    this.schedules = new Schedules(connection, layout);
-    this.subscriptions = new Subscriptions(connection, layout);
+    const session = { connection, layout, history };
     const caller = () => currentTask(ownTask);
+    keepSession(this, session);
+    enableAudit(connection);
+    this.#session = session;
+    this.#middleware = middleware;
+    this.#submitter = new Submitter(connection, layout, caller);
     this.#emitter = new ConnectionEmitter({ connection, layout, middleware, caller, toHandle: (id) => this.task(id) });
-    this.rates = new Rates(connection, layout);
-    this.breakers = new Breakers(connection, layout);
-    this.keys = new Keys(connection, layout);
-    this.workflows = new Workflows({
-      connection,
-      layout,
-      submit: (handler, payload, options) => this.submit(handler, payload, options),
-      task: (taskId) => this.task(taskId) as SubmittedTask,
-      list: (options) => this.#list(listLive, options),
-      listWithArchived: (options) => this.list(options),
-    });
-    this.weights = new TenantWeights(connection, layout);
-    this.webhooks = new Webhooks(connection, layout);
-    this.namespaces = new Namespaces(connection, namespaceAt(layout.root)?.root ?? layout.root);
+    this.tasks = new Tasks(session);
+    this.queues = new Queues(session);
+    this.schedules = new Schedules(session);
+    this.subscriptions = new Subscriptions(session);
+    this.rates = new Rates(session);
+    this.breakers = new Breakers(session);
+    this.keys = new Keys(session);
+    this.workflows = new Workflows(session, this);
+    this.weights = new TenantWeights(session);
+    this.namespaces = new Namespaces(session);
+    this.webhooks = new Webhooks(session);
     this.#handles = {
       connection,
       layout,
@@ -357,13 +350,8 @@ export class Reeve {
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
   async list(options: ListOptions & CallOptions = {}): Promise<TaskPage> {
     requireKnownOptions(options, { of: 'list()', known: [...FILTER_FIELDS, 'limit', 'before', 'signal', 'timeoutMs'] });
-    const page = await this.#list(listWithArchived, options);
-    return { ...page, tasks: page.tasks.map((task) => decodeReport(getCodec(this.#connection), task)) };
-  }
-
-  async #list(read: typeof listLive, { signal, timeoutMs, limit, before, ...filter }: ListOptions & CallOptions) {
-    const page = await read(this.#session, { filter: toIndexFilter(filter), limit, before }, { signal, timeoutMs });
-    return decryptPage(this.#connection, page);
+    const { signal, timeoutMs, limit, before, ...filter } = options;
+    return listDecoded(this.#session, { filter: toIndexFilter(filter), limit, before }, { signal, timeoutMs });
   }
 
   /** Also reports published states: the current ones of `taskIds`, and then each new one that it sees. */
@@ -372,42 +360,37 @@ export class Reeve {
   watch(options?: WatchOptions): AsyncGenerator<TaskChange>;
   watch(options: WatchOptions = {}): AsyncGenerator<TaskChange | PublishedChange> {
     requireKnownOptions(options, { of: 'watch()', known: ['taskIds', 'progress', 'published', 'signal'] });
-    return this.#decodeChanges(new ChangeFeed(this.#connection, this.#layout, { ...options }).read());
+    const { connection, layout } = this.#session;
+    return this.#decodeChanges(new ChangeFeed(connection, layout, { ...options }).read());
   }
 
   async *#decodeChanges<Change extends object>(changes: AsyncGenerator<Change>): AsyncGenerator<Change> {
-    for await (const change of changes) yield decodeReport(getCodec(this.#connection), change);
+    for await (const change of changes) yield decodeReport(this.#session.connection.codec, change);
   }
 
   /** Lists the connected workers. */
   async workers(given?: CallOptions): Promise<readonly WorkerSummary[]> {
     const options = takeOptions(given, 'workers()');
-    return this.#connection.run(
-      (client, request) => new MembershipReader(client, this.#layout, request).workers(),
-      options,
-    );
+    return runIn(this.#session, (...target) => new MembershipReader(...target).workers(), options);
   }
 
   /** Lists the releases that have workers or pinned tasks, and whether each is still needed. */
   async releases(given?: CallOptions): Promise<readonly ReleaseSummary[]> {
-    const options = takeOptions(given, 'releases()');
-    return listReleases(this.#session, options);
+    return listReleases(this.#session, takeOptions(given, 'releases()'));
   }
 
   /** Lists the primary and standby masters. */
   async masters(given?: CallOptions): Promise<readonly MasterSummary[]> {
     const options = takeOptions(given, 'masters()');
-    return this.#connection.run(
-      (client, request) => new MembershipReader(client, this.#layout, request).masters(),
-      options,
-    );
+    return runIn(this.#session, (...target) => new MembershipReader(...target).masters(), options);
   }
 
   /** Returns the cluster status: the primary, workers, task counts, and why tasks are waiting. */
   async status(given?: CallOptions): Promise<Overview> {
     const options = takeOptions(given, 'status()');
-    const { cluster, survey } = await this.#connection.run(
-      (client, request) => surveyCluster(client, { layout: this.#layout, request }),
+    const { connection, layout } = this.#session;
+    const { cluster, survey } = await connection.run(
+      (client, request) => surveyCluster(client, { layout, request }),
       options,
     );
     return buildOverview(cluster, survey, Date.now());
@@ -415,8 +398,8 @@ export class Reeve {
 
   /** Closes the connection. Pending operations reject with `closed`. Idempotent. */
   close(): Promise<void> {
-    const close = () => this.#connection.close();
-    return closeAudit(this.#connection)?.then(close) ?? close();
+    const close = () => this.#session.connection.close();
+    return closeAudit(this.#session.connection)?.then(close) ?? close();
   }
 
   /** Calls `close()` at the end of an `await using` scope. */
@@ -430,12 +413,12 @@ export class Reeve {
   }
 
   #encode(request: TaskRequest): TaskRequest {
-    return takeRequest(request, getCodec(this.#connection));
+    return takeRequest(request, this.#session.connection.codec);
   }
 
   #takeSignal(signal: SubmitArgument['signal']): SubmitArgument['signal'] {
     if (!isSubmitSignal(signal)) return signal;
-    return takeSignal({ ...signal, payload: encodeSignalPayload(getCodec(this.#connection), signal.payload) });
+    return takeSignal({ ...signal, payload: encodeSignalPayload(this.#session.connection.codec, signal.payload) });
   }
 
   async #submitOne(request: TaskRequest, signal: SubmitArgument['signal']): Promise<ShareableTaskHandle> {
@@ -446,45 +429,17 @@ export class Reeve {
         this.#handles,
       );
     if (this.#middleware.length === 0) return send(request);
-    const handle = await submitThrough(this.#middleware, request, (task) => send(this.#encode(task)));
-    if (handle instanceof SubmittedTask) return handle;
-    // Middleware has returned a handle of its own.
-    const task = new SubmittedTask(handle.taskId, this.#handles);
-    const { taskId, retry } = handle;
-    const durable = {
-      // Its own method returns a result only if it delegates to a handle of Reeve.
-      retry: async (options?: RetryOptions) =>
-        ({
-          taskId,
-          reopen: [],
-          discard: [],
-          kept: [],
-          ...((await retry.call(handle, options)) as unknown as object),
-        }) as unknown as Awaited<RetryPromise>,
-      sendSignal: task.sendSignal.bind(task),
-      payload: task.payload.bind(task),
-      steps: task.steps.bind(task),
-      rerun: task.rerun.bind(task),
-      stream: task.stream.bind(task),
-      events: task.events.bind(task),
-      streamResponse: task.streamResponse.bind(task),
-      createToken: task.createToken.bind(task),
-    };
-    return Object.isExtensible(handle) ? Object.assign(handle, durable) : { ...handle, ...durable };
+    return submitThrough(this.#middleware, request, (task) => send(this.#encode(task)));
   }
 
   async *#sendMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
-    intake: Intake,
+    intake: Omit<Intake, 'submitter'>,
   ): AsyncGenerator<readonly TaskHandle[]> {
-    for await (const placed of this.#submitter.submitMany(requests, options, intake)) {
-      yield placed.map((place) => this.#toHandle(place));
+    for await (const placed of submitInBatches(requests, options, { ...intake, submitter: this.#submitter })) {
+      yield placed.map(({ taskId, how }) => new SubmittedTask(taskId, this.#handles, how));
     }
-  }
-
-  #toHandle({ taskId, how }: Placed): ShareableTaskHandle {
-    return new SubmittedTask(taskId, this.#handles, how);
   }
 }
 
@@ -534,6 +489,7 @@ async function openReeve(options: ConnectOptions): Promise<Reeve> {
     timeoutMs,
   });
   connection.decrypts = true;
+  connection.codec = APPLICATION_VALUES;
   const namespace = resolveNamespace(options);
   await connection.open();
   await requireNamespace(connection, layout, namespace);

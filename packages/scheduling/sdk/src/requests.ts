@@ -5,7 +5,7 @@ export { buildCommonSpec } from '@reeve/sdk-core/events/emitter';
 export { toDeclaredOptions } from '@reeve/sdk-core/options/declared-options';
 export { resolveOptions } from '@reeve/sdk-core/options/resolve-options';
 export { checkStoredTask } from '@reeve/sdk-core/submit/check-task';
-export { isSameTask } from '@reeve/sdk-core/submit/submitter';
+export { isSameTask } from '@reeve/sdk-core/submit/same-task';
 export { taskIdOf } from '@reeve/sdk-core/submit/task-id';
 export { buildSpec } from '@reeve/sdk-core/submit/task-request';
 export { LargeValues } from '@reeve/sdk-core/values/large-values';

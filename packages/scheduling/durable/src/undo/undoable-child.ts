@@ -2,10 +2,10 @@
 
 import type { ChildSubmitter, SubmittedHandler } from '@reeve/attempts/handler/child-submitter';
 import { misuse } from '@reeve/attempts/journal/misuse-error';
-import { childId } from '@reeve/sdk-core/children/child-id';
 import type { LeftWork, StepTask } from '@reeve/sdk-core/children/child-tasks';
 import type { DurableChildOptions, StepOptions } from '@reeve/sdk-core/handlers';
 import { quoteValue } from '@reeve/sdk-core/in-handler';
+import { childId } from '@reeve/task-store/child-id';
 import type { JournalEntry, TaskId, TaskStatus } from '@reeve/tasks';
 import { REWIND_ENTRY, toUndoName } from '@reeve/tasks/journal';
 import type { DurablePass } from '../engine/durable-pass.ts';

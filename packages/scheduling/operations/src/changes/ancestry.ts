@@ -1,8 +1,8 @@
 import { chunk } from '@reeve/base';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { TaskIdList } from '@reeve/task-index';
-import { readOutlines, toSpecResult } from '@reeve/task-store';
 import { decodeRetried, findValue, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { readTaskOutlines } from './queued-tasks.ts';
 
 const READ_MAX = 1_000;
 
@@ -24,20 +24,16 @@ export class Ancestry {
   }
 
   async read(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
-    const { connection, layout } = this.#session;
     for (let unread = taskIds; unread.length > 0;) {
       for (const some of chunk(unread, READ_MAX)) {
-        const paths = some.map((taskId) => layout.task(taskId));
-        const results = await connection.run((client, request) => readOutlines(client, paths, request), { signal });
-        for (const [at, result] of results.entries()) {
-          const spec = findValue(toSpecResult(result));
-          const retriedAt = 'data' in result && decodeRetried(result.data) ? result.stat.mtime : 0;
-          this.#members.set(some[at] as TaskId, spec && { parent: spec.parent, attached: spec.attached, retriedAt });
+        for (const { taskId, spec: found, znode } of await readTaskOutlines(this.#session, some, signal)) {
+          const spec = findValue(found);
+          const retriedAt = znode && decodeRetried(znode.data) ? znode.stat.mtime : 0;
+          this.#members.set(taskId, spec && { parent: spec.parent, attached: spec.attached, retriedAt });
         }
       }
-      unread = [...new Set(unread.flatMap((taskId) => this.findParent(taskId) ?? []))].filter(
-        (one) => !this.#members.has(one),
-      );
+      const parents = new Set(unread.flatMap((taskId) => this.findParent(taskId) ?? []));
+      unread = [...parents.difference(this.#members)];
     }
   }
 

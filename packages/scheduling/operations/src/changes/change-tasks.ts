@@ -1,13 +1,13 @@
 import { chunk, codeOf, eachLimited, ignoreCodes } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import type { Coordination } from '@reeve/client';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { parseRetryFlags } from '@reeve/sdk-core/families/retry-flags';
-import { isSupersededError } from '@reeve/sdk-core/families/superseded';
+import { isSupersededError, parseRetryFlags } from '@reeve/sdk-core/families/retry-errors';
 import { TaskRetrier } from '@reeve/sdk-core/families/task-retrier';
 import { type Incomplete, notErasedError } from '@reeve/sdk-core/history/history-client';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import type { Change } from '@reeve/task-index';
-import { existAll, TaskChangesStore } from '@reeve/task-store';
+import { existAll, type GuardedOptions, TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import type { AuditEvent } from '@reeve/tasks/audit';
 import { BulkCancellation } from './bulk-cancellation.ts';
@@ -186,24 +186,17 @@ async function cancelAll({ cancellation, taskIds, counts, changed }: Step): Prom
   counts.skipped += skipped;
 }
 
+/** Moves tasks to another queue or release. */
 async function moveAll({ session, taskIds, order, signal, counts, changed }: Step): Promise<void> {
-  const { to = '', queuedUntil } = order;
-  const moved = await session.connection.runGuarded(
-    (client, request) => new TaskChangesStore(client, session.layout).move(taskIds, to, { ...request, queuedUntil }),
-    { signal },
-  );
+  const { to, queuedUntil } = order;
+  const move = (client: Coordination, request: GuardedOptions) => {
+    const store = new TaskChangesStore(client, session.layout);
+    const options = { ...request, queuedUntil };
+    return order.do === 'repin' ? store.repin(taskIds, to, options) : store.move(taskIds, to ?? '', options);
+  };
+  const moved = await session.connection.runGuarded(move, { signal });
   changed.push(...moved);
   counts.skipped += taskIds.length - moved.length;
-}
-
-async function repinAll({ session, taskIds, order, signal, counts, changed }: Step): Promise<void> {
-  const { to, queuedUntil } = order;
-  const repinned = await session.connection.runGuarded(
-    (client, request) => new TaskChangesStore(client, session.layout).repin(taskIds, to, { ...request, queuedUntil }),
-    { signal },
-  );
-  changed.push(...repinned);
-  counts.skipped += taskIds.length - repinned.length;
 }
 
 /** Also erases the tasks from history, including those that exist only there. */
@@ -232,4 +225,4 @@ async function findArchived({ session, taskIds, order, signal }: Step): Promise<
   return archived.filter((taskId) => (runs?.get(taskId)?.status.finishedAt ?? 0) <= finishedUntil);
 }
 
-const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, repin: repinAll, delete: deleteAll };
+const CHANGES = { retry: retryAll, cancel: cancelAll, move: moveAll, repin: moveAll, delete: deleteAll };

@@ -30,13 +30,8 @@ export async function requireRepinTarget(
   });
   const releases = new Set(workers.flatMap(({ record }) => record?.labels[RELEASE_LABEL] || []));
   if (releases.has(to)) return;
-  const known =
-    releases.size === 0
-      ? ''
-      : `Choose one of ${[...releases]
-          .slice(0, NAMED_MAX)
-          .map((name) => quoteValue(name))
-          .join(', ')}. `;
+  const names = [...releases].slice(0, NAMED_MAX).map((name) => quoteValue(name));
+  const known = names.length === 0 ? '' : `Choose one of ${names.join(', ')}. `;
   throw invalidArgument(`No connected worker has the release ${quoteValue(to)}.`, {
     advice: `${known}If its workers start later, pass \`force\` (--force).`,
   });

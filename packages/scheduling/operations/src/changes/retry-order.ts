@@ -1,9 +1,9 @@
 import { chunk } from '@reeve/base';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
-import { readKeys, readOutlines, toSpecResult } from '@reeve/task-store';
+import { readKeys } from '@reeve/task-store';
 import { decodeRetried, isDebounced, isSerialKey, type TaskId, taskIdTime } from '@reeve/tasks';
-import { slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
+import { readTaskOutlines, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
 
 /** A task's place in the order of submits. */
 interface Submit {
@@ -77,21 +77,13 @@ export class RetryOrder implements TaskIdSequence {
     return this.#superseded.has(taskId);
   }
 
-  async #readSpecs({ connection, layout }: ReeveSession, taskIds: readonly TaskId[], signal: AbortSignal) {
-    const paths = taskIds.map((taskId) => layout.task(taskId));
-    const znodes = await connection.run((client, request) => readOutlines(client, paths, request), { signal });
-    for (const [at, znode] of znodes.entries()) {
-      const spec = toSpecResult(znode);
-      if (spec.kind !== 'found' || !('data' in znode)) continue;
-      const taskId = taskIds[at] as TaskId;
+  async #readSpecs(session: ReeveSession, taskIds: readonly TaskId[], signal: AbortSignal) {
+    for (const { taskId, spec, znode } of await readTaskOutlines(session, taskIds, signal)) {
+      if (spec.kind !== 'found' || znode === undefined) continue;
       const submit = { taskId, zxid: spec.czxid, position: spec.value.position ?? 0 };
       const retried = spec.version > 0 ? decodeRetried(znode.data) : undefined;
       if (retried !== undefined) this.#retriedAt.set(taskId, retried.at);
-      if (isDebounced(spec.value)) {
-        const { hash } = spec.value.unique;
-        const others = this.#debounced.get(hash) ?? [];
-        if (others.push(submit) === 1) this.#debounced.set(hash, others);
-      }
+      if (isDebounced(spec.value)) this.#debounced.getOrInsert(spec.value.unique.hash, []).push(submit);
       const keys = spec.value.keys?.filter(isSerialKey) ?? [];
       if (this.#prefersOldest && spec.value.unique !== undefined) keys.push(spec.value.unique.hash);
       if (keys.length > 0) this.#serial.set(taskId, { ...submit, keys });

@@ -1,7 +1,7 @@
 import { chunk, codeOf } from '@reeve/base';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { unknownStartError } from '@reeve/sdk-core/families/retry-errors';
-import { parseRetryFlags } from '@reeve/sdk-core/families/retry-flags';
+import { untilAborted } from '@reeve/sdk-core/connection/call';
+import type { ReeveSession, Session } from '@reeve/sdk-core/connection/session-access';
+import { parseRetryFlags, unknownStartError } from '@reeve/sdk-core/families/retry-errors';
 import {
   type AcceptedRetry,
   hasStart,
@@ -14,11 +14,11 @@ import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { type IndexFilter, type LeftOutTask, TaskIdList, type TaskIndex } from '@reeve/task-index';
-import { hasBegun, OnceStore, RerunStore, readFamilyOutlines, type TaskLog } from '@reeve/task-store';
-import type { TaskId } from '@reeve/tasks';
+import { hasBegun, OnceStore, RerunStore, readFamilyOutlines, readKeys, type TaskLog } from '@reeve/task-store';
+import { findValue, isLatestOnly, isSuperseded, type TaskId } from '@reeve/tasks';
 import { Ancestry } from './ancestry.ts';
-import { findSuperseded } from './find-superseded.ts';
 import { NameTally } from './name-tally.ts';
+import { readTaskOutlines, toBatches } from './queued-tasks.ts';
 
 const READ_MAX = 1_000;
 /** The error about an unknown step lists at most this many others. */
@@ -98,7 +98,7 @@ export class RetryScope {
     /** The selected ancestors that have been planned. */
     const roots = new Map<TaskId, Reason | undefined>();
     for (const generation of this.#ancestry.splitGenerations(selected)) {
-      for (const taskIds of toBatches(generation)) {
+      for (const taskIds of toBatches(generation, READ_MAX)) {
         for (const [taskId, reason] of await this.#judge(taskIds, roots, signal)) {
           if (reason !== undefined) leftOut.set(taskId, { reason });
           if (this.#ancestry.has(taskId)) roots.set(taskId, reason);
@@ -113,7 +113,7 @@ export class RetryScope {
   /** Counts the at-most-once tasks that `from` or `fromRelease` would not select with `includeOnce` either. */
   async countUnmatchedOnce(signal: AbortSignal): Promise<number> {
     let count = 0;
-    for (const taskIds of toBatches(this.#skippedOnce))
+    for (const taskIds of toBatches(this.#skippedOnce, READ_MAX))
       await this.#visit(taskIds, signal, async (log) => {
         if (!hasStart(log, this.#flags)) count += 1;
       });
@@ -136,12 +136,9 @@ export class RetryScope {
     await this.#readReplaced(lines, signal);
     const superseded = new Set(await findSuperseded(this.#session, lines, signal));
     // Retention deletes a succeeded child sooner than its failed parent.
+    const guarded = this.#selection.includeOnce ? [] : taskIds;
     const onceParents = new Set(
-      await connection.run(
-        (client, request) =>
-          new OnceStore(client, layout).findMarked(this.#selection.includeOnce ? [] : taskIds, request),
-        { signal },
-      ),
+      await connection.run((client, request) => new OnceStore(client, layout).findMarked(guarded, request), { signal }),
     );
     const reasons = new Map<TaskId, Reason | undefined>();
     await this.#visit(taskIds, signal, async (log) => {
@@ -157,8 +154,7 @@ export class RetryScope {
     const tasks = await connection.run((client, request) => readFamilyOutlines({ client, layout }, taskIds, request), {
       signal,
     });
-    const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
-    await this.#planner.visitLogs(tasks, { ...limits, isDeep: repeatsWork(this.#flags) }, visit);
+    await this.#planner.visitLogs(tasks, { ...untilAborted(signal), isDeep: repeatsWork(this.#flags) }, visit);
   }
 
   #findUnmatched(log: TaskLog): Reason | undefined {
@@ -242,9 +238,15 @@ export class RetryScope {
   }
 }
 
-/** A selection may have millions of tasks, which are not copied at once. */
-function* toBatches(taskIds: Iterable<TaskId>): Iterable<readonly TaskId[]> {
-  const batch: TaskId[] = [];
-  for (const taskId of taskIds) if (batch.push(taskId) === READ_MAX) yield batch.splice(0);
-  if (batch.length > 0) yield batch;
+/** Returns those of the tasks that have `unique.latestOnly`, and whose key a later task has taken. */
+async function findSuperseded(session: Session, taskIds: readonly TaskId[], signal: AbortSignal) {
+  const { connection, layout } = session;
+  const keyed = (await readTaskOutlines(session, taskIds, signal)).flatMap(({ taskId, spec }) => {
+    const unique = findValue(spec)?.unique;
+    return unique && isLatestOnly(unique) ? [{ taskId, unique }] : [];
+  });
+  if (keyed.length === 0) return [];
+  const hashes = keyed.map(({ unique }) => unique.hash);
+  const holders = await connection.run((client, request) => readKeys(client, { layout, hashes }, request), { signal });
+  return keyed.flatMap(({ taskId, unique }) => (isSuperseded(taskId, unique, holders.get(unique.hash)) ? taskId : []));
 }

@@ -30,14 +30,8 @@ export async function selectTasks(
   const chosen = chosenBy(choice);
   const counted = new ChangeCount(choice);
   let taskIds = new TaskIdList();
-  const scope =
-    choice.do === 'retry'
-      ? new RetryScope(session, {
-          ...options,
-          chosen,
-          includeOnce: choice.once !== undefined,
-        })
-      : undefined;
+  const includeOnce = choice.once !== undefined;
+  const scope = choice.do === 'retry' ? new RetryScope(session, { ...options, chosen, includeOnce }) : undefined;
   // A retry also depends on reruns, whatever their state.
   const { since, release, text, search } = chosen;
   const scanned = scope === undefined ? chosen : { since, release, text, search };

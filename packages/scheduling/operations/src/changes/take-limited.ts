@@ -1,6 +1,6 @@
 import { codeOf, eachLimited } from '@reeve/base';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
-import { parseRetryFlags } from '@reeve/sdk-core/families/retry-flags';
+import { parseRetryFlags } from '@reeve/sdk-core/families/retry-errors';
 import { TaskRetrier } from '@reeve/sdk-core/families/task-retrier';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import type { ChangeChoice } from '@reeve/task-index';
@@ -8,7 +8,7 @@ import { existAll } from '@reeve/task-store';
 import { findValue, type TaskId } from '@reeve/tasks';
 import { BulkCancellation } from './bulk-cancellation.ts';
 import { type ChangeOrder, toRetryOutcome } from './change-tasks.ts';
-import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence } from './queued-tasks.ts';
+import { readQueued, slices, TASKS_PER_READ, type TaskIdSequence, toBatches } from './queued-tasks.ts';
 import { RetryOrder } from './retry-order.ts';
 import { TaskDeleter } from './task-deleter.ts';
 
@@ -120,10 +120,4 @@ const CANDIDATES = {
 
 function* flatten(taskIds: TaskIdSequence): Iterable<TaskId> {
   for (const some of slices(taskIds)) yield* some;
-}
-
-function* toBatches(taskIds: Iterable<TaskId>, size: number): Iterable<readonly TaskId[]> {
-  const batch: TaskId[] = [];
-  for (const taskId of taskIds) if (batch.push(taskId) === size) yield batch.splice(0);
-  if (batch.length > 0) yield batch;
 }

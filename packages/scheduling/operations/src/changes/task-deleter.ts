@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { chunk, ignoreCodes } from '@reeve/base';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import { awaitPrimary } from '@reeve/sdk-core/families/await-primary';
-import { type FamilySession, shareScan } from '@reeve/sdk-core/families/family-session';
+import type { Session } from '@reeve/sdk-core/connection/session-access';
+import { awaitPrimary, shareScan } from '@reeve/sdk-core/families/family-session';
 import {
   addPlainFolders,
   type FamilyTask,
@@ -27,10 +27,10 @@ interface DeleteOptions extends CallOptions {
  * dies. Use one instance per operation.
  */
 export class TaskDeleter {
-  readonly #session: FamilySession;
+  readonly #session: Session;
   readonly #toTarget: ReturnType<typeof shareScan>;
 
-  constructor(session: FamilySession) {
+  constructor(session: Session) {
     this.#session = session;
     this.#toTarget = shareScan(session);
   }

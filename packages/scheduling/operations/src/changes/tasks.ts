@@ -1,5 +1,5 @@
 import { copyArgument, findTimeAdvice, toDateIfTemporal } from '@reeve/base';
-import { type AuditedCall, audited, recordEvent } from '@reeve/sdk-core/audit/audited';
+import { audited, recordEvent } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { decryptStored } from '@reeve/sdk-core/encryption/tasks';
@@ -22,15 +22,12 @@ import {
   requireText,
 } from '@reeve/sdk-core/submit/argument-checks';
 import { taskIdOf } from '@reeve/sdk-core/submit/task-id';
-import { getCodec } from '@reeve/sdk-core/values/connection-codec';
 import { LargeValues } from '@reeve/sdk-core/values/large-values';
-import { decodeReport } from '@reeve/sdk-core/values/stored-forms';
 import { type Change, chosenBy, type IndexFilter, isMistakenTimestamp, TIME_FIELDS } from '@reeve/task-index';
 import { type BlobReference, CANCEL_REASON_MAX, NOTICE_QUEUE } from '@reeve/tasks';
-import { listWithArchived } from '../history/list-archived.ts';
+import { listDecoded } from '../history/list-archived.ts';
 import { MatchingTasks } from '../query/matching-tasks.ts';
 import type { PageOptions, TaskPage } from '../query/task-list.ts';
-import { decryptPage } from '../query/task-list.ts';
 import { type ChangeOrder, changeTasks } from './change-tasks.ts';
 import { type RepinOptions, repinTask, requireRepinTarget } from './repin-tasks.ts';
 import { selectTasks } from './select-tasks.ts';
@@ -127,17 +124,14 @@ export class Tasks {
       throw invalidArgument('readValue() requires a reference, such as `status.resultBlob`. An inline value has none.');
     const { connection } = this.#session;
     const stored = await decryptStored(connection, await LargeValues.of(this.#session).load(blob, options));
-    return getCodec(connection).decode(stored, 'value');
+    return connection.codec.decode(stored, 'value');
   }
 
   /** Returns one page of tasks, newest first, including archived ones. Only the last page has no `next`. */
   async list(filter: TaskFilter = {}, options: PageOptions & CallOptions = {}): Promise<TaskPage> {
     requireFields(options, 'option', ['limit', 'before', 'signal', 'timeoutMs']);
     const { limit, before, ...call } = options;
-    const page = await listWithArchived(this.#session, { filter: parseFilter(filter), limit, before }, call);
-    const { connection } = this.#session;
-    const { tasks } = await decryptPage(connection, page);
-    return { ...page, tasks: tasks.map((task) => decodeReport(getCodec(connection), task)) };
+    return listDecoded(this.#session, { filter: parseFilter(filter), limit, before }, call);
   }
 
   /** Counts the matching tasks, without those that exist only in history. */
@@ -177,16 +171,14 @@ export class Tasks {
   repin(filter: TaskFilter, options: RepinOptions & BulkOptions): Promise<BulkResult>;
   async repin(tasks: string | TaskFilter, given: RepinOptions & BulkOptions): Promise<unknown> {
     requireFields(given, 'option', ['to', 'force', 'signal', ...(typeof tasks === 'string' ? [] : BULK_OPTIONS)]);
-    const [which, options] = [
-      copyArgument(tasks),
-      takeOptions(given, 'tasks.repin()', ['to', 'force', ...BULK_OPTIONS]),
-    ];
+    const which = copyArgument(tasks);
+    const options = takeOptions(given, 'tasks.repin()', ['to', 'force', ...BULK_OPTIONS]);
     await requireRepinTarget(this.#session, options);
-    if (typeof which === 'string')
-      return void (await this.#audited(
-        { action: 'task.repin', call: 'tasks.repin()', object: `task:${which}`, about: { to: options.to } },
-        () => repinTask(this.#session, taskIdOf(which), options),
-      ));
+    if (typeof which === 'string') {
+      const facts = { call: 'tasks.repin()', object: `task:${which}`, about: { to: options.to } };
+      const repin = () => repinTask(this.#session, taskIdOf(which), options);
+      return audited(this.#session, { action: 'task.repin', ...facts }, repin);
+    }
     const { to, ...rest } = options;
     return this.#change('repin', which, to === null ? rest : { ...rest, to });
   }
@@ -198,14 +190,12 @@ export class Tasks {
 
   async #change(action: Change, which: TaskFilter, given: AnyOptions): Promise<BulkResult> {
     checkOptions(action, given);
-    const [filter, options] = [
-      copyArgument(which),
-      takeOptions(given, `tasks.${action}()`, [...OWN_OPTIONS[action], ...BULK_OPTIONS]),
-    ];
+    const filter = copyArgument(which);
+    const options = takeOptions(given, `tasks.${action}()`, [...OWN_OPTIONS[action], ...BULK_OPTIONS]);
     const { by, to, limit, dryRun } = options;
     const apply = () => this.#apply(action, filter, options);
     const call = { action: `tasks.${action}`, call: `tasks.${action}()`, by, about: { filter, to, limit } } as const;
-    return dryRun === true ? apply() : this.#audited(call, apply);
+    return dryRun === true ? apply() : audited(this.#session, call, apply);
   }
 
   async #apply(action: Change, given: TaskFilter, options: AnyOptions): Promise<BulkResult> {
@@ -215,15 +205,11 @@ export class Tasks {
     const wanted = options.fromRelease !== undefined && Object.keys(given ?? {}).length === 0 ? { since: 0 } : given;
     const filter = parseChangeFilter(action, wanted, Math.min(upTo, Date.now()));
     const choice = { do: action, filter, upTo, once: includeOnce ? ('too' as const) : undefined };
-    const { counts, incomplete, archived, warning, ...selected } = await selectTasks(this.#session, choice, {
-      ...rest,
-      signal,
-      limit,
-    });
+    const selection = await selectTasks(this.#session, choice, { ...rest, signal, limit });
+    const { counts, incomplete, archived, warning, ...selected } = selection;
     let progress = { tasks: selected.taskIds.length, done: 0, skipped: 0, failed: 0 };
-    const target = { connection: this.#session.connection, root: this.#session.layout.root };
     const audit: ChangeOrder['audit'] = (step) =>
-      recordEvent(target, { ...step, call: `tasks.${action}()`, by: options.by });
+      recordEvent(this.#session, { ...step, call: `tasks.${action}()`, by: options.by });
     const order = { audit, ...rest, ...selected, ...(incomplete && { incomplete }), do: action, by };
     if (dryRun !== true) for await (const update of changeTasks(this.#session, order, { signal })) progress = update;
     if (signal.aborted)
@@ -238,10 +224,6 @@ export class Tasks {
       ...(incomplete && { incomplete }),
       ...(warning && { warning }),
     };
-  }
-
-  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
-    return audited({ connection: this.#session.connection, root: this.#session.layout.root }, call, change);
   }
 }
 

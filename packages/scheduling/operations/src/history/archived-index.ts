@@ -13,15 +13,8 @@ import type { Outcome, TaskId } from '@reeve/tasks';
 const PAGE_SIZE = 1_000;
 
 /** Returns undefined if the filter matches only unfinished or pinned tasks. */
-export function toHistoryFilter({
-  state,
-  phase,
-  key,
-  awaitingSignal,
-  pinnedTo,
-  isPinned,
-  ...rest
-}: IndexFilter): HistoryFilter | undefined {
+export function toHistoryFilter(filter: IndexFilter): HistoryFilter | undefined {
+  const { state, phase, key, awaitingSignal, pinnedTo, isPinned, ...rest } = filter;
   const outcomes = state?.filter((one): one is Outcome => one !== 'waiting' && one !== 'running');
   if ((phase ?? key ?? awaitingSignal ?? pinnedTo ?? isPinned) !== undefined || outcomes?.length === 0)
     return undefined;

@@ -1,23 +1,28 @@
-import { childTime } from '@reeve/sdk-core/children/child-id';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { toIncomplete } from '@reeve/sdk-core/history/history-client';
+import { decodeReport } from '@reeve/sdk-core/values/stored-forms';
+import type { ArchivedRun } from '@reeve/task-index';
+import { childTime } from '@reeve/task-store/child-id';
 import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId } from '@reeve/tasks';
 import {
+  decryptPage,
   findOnlyParent,
   LIMIT_DEFAULT,
+  listLive,
   type PageQuery,
   rankTask,
-  TaskLister,
   type TaskPage,
   type TaskSummary,
 } from '../query/task-list.ts';
 import { toHistoryFilter } from './archived-index.ts';
 import { mergePages, type Page } from './merge-pages.ts';
 
-/** Lists the tasks in the tree. */
-export function listLive(session: ReeveSession, query: PageQuery, options: CallOptions): Promise<TaskPage> {
-  return session.connection.run((client, request) => new TaskLister(session, query).page(client, request), options);
+/** Like `listWithArchived`, with the values as the connection's application has submitted them. */
+export async function listDecoded(session: ReeveSession, query: PageQuery, options: CallOptions): Promise<TaskPage> {
+  const { connection } = session;
+  const page = await decryptPage(connection, await listWithArchived(session, query, options));
+  return { ...page, tasks: page.tasks.map((task) => decodeReport(connection.codec, task)) };
 }
 
 /** Lists the tasks in the tree and in history. The tree is read first, so a task that is deleted meanwhile is found. */
@@ -38,25 +43,18 @@ export async function listWithArchived(
       const found = await history.call('list', { filter, limit, before: range.before }, options);
       if (found === undefined) return live;
       const isInRange = (taskId: TaskId) => range.from === undefined || taskId >= range.from;
-      const runs = await history.dropLive(
-        found.runs.filter(({ taskId }) => isInRange(taskId)),
-        options,
-      );
-      pages.push({
-        tasks: runs.map(({ taskId, spec, status }) => ({
-          taskId,
-          state: status.outcome,
-          spec,
-          status,
-          archived: true,
-        })),
-        next: found.next !== undefined && isInRange(found.next) ? found.next : undefined,
-      });
+      const inRange = found.runs.filter(({ taskId }) => isInRange(taskId));
+      const tasks = (await history.dropLive(inRange, options)).map(toSummary);
+      pages.push({ tasks, next: found.next !== undefined && isInRange(found.next) ? found.next : undefined });
     }
   } catch (error) {
     return { ...live, ...toIncomplete(error) };
   }
   return mergePages(pages, { limit, rank: (taskId) => rankTask(taskId, parent) });
+}
+
+function toSummary({ taskId, spec, status }: ArchivedRun): TaskSummary {
+  return { taskId, state: status.outcome, spec, status, archived: true };
 }
 
 interface IdRange {

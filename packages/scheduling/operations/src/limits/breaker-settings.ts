@@ -30,13 +30,7 @@ export interface Breaker extends BreakerTarget, BreakerPolicy {
 }
 
 /** @throws ReeveError `invalid_argument` */
-export function checkBreakerTarget({
-  kind,
-  name,
-}: {
-  readonly kind?: unknown;
-  readonly name?: unknown;
-}): BreakerTarget {
+export function checkBreakerTarget({ kind, name }: Partial<Record<keyof BreakerTarget, unknown>>): BreakerTarget {
   if (kind === 'handler' || kind === 'key') return { kind, name: checkRateTarget({ kind, name: name as string }).name };
   throw invalidArgument(`A circuit breaker applies to a handler or a key, not to ${quoteValue(kind)}.`);
 }

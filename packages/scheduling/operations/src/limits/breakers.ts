@@ -1,10 +1,9 @@
-import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import { runIn, type Session } from '@reeve/sdk-core/connection/session-access';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
 import type { DurationArgument } from '@reeve/sdk-core/options/temporal-types';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
-import type { BreakerPolicy, BreakerTarget, Layout } from '@reeve/tasks';
+import type { BreakerPolicy, BreakerTarget } from '@reeve/tasks';
 import {
   type Breaker,
   checkBreakerPolicy,
@@ -14,18 +13,13 @@ import {
   removeBreaker,
   setBreaker,
 } from './breaker-settings.ts';
+import { changeSetting, parseSubject, type SettingOptions } from './change-setting.ts';
 
 /** What a circuit breaker applies to. `key` is one key, such as `api:acme`, or a family whose keys open separately. */
 export type BreakerSubject = { readonly handler: string } | { readonly key: string };
 
-/** Options for changing a circuit breaker. */
-export interface BreakerOptions extends CallOptions {
-  /** The author, for the configuration history and the audit log. Default: `sdk`. */
-  readonly by?: string | undefined;
-}
-
 /** Options for setting a circuit breaker. */
-export interface SetBreakerOptions extends BreakerOptions {
+export interface SetBreakerOptions extends SettingOptions {
   /** How many different tasks have to fail in a row. Default: 5. */
   readonly failures?: number | undefined;
   /** The wait before the first probe, which doubles after each failed one. Default: 5 seconds. */
@@ -36,12 +30,10 @@ export interface SetBreakerOptions extends BreakerOptions {
 
 /** Manages circuit breakers. They apply to all workers together. All methods are idempotent. */
 export class Breakers {
-  readonly #connection: ReconnectingClient;
-  readonly #layout: Layout;
+  readonly #session: Session;
 
-  constructor(connection: ReconnectingClient, layout: Layout) {
-    this.#connection = connection;
-    this.#layout = layout;
+  constructor(session: Session) {
+    this.#session = session;
   }
 
   /**
@@ -53,63 +45,48 @@ export class Breakers {
    */
   async set(subject: BreakerSubject, given?: SetBreakerOptions): Promise<BreakerTarget & BreakerPolicy> {
     const options = takeOptions(given, 'breakers.set()', ['failures', 'backoff', 'backoffMax', 'by']);
-    const change = { target: toTarget(subject), policy: checkBreakerPolicy(options ?? {}), by: options?.by ?? 'sdk' };
-    const about = { ...change.target, ...change.policy };
-    await this.#audited({ ...describeCall('set', change.target, options), about }, () =>
-      this.#connection.run((client, request) => setBreaker(client, this.#layout, { ...change, ...request }), options),
+    const [target, policy] = [toTarget(subject), checkBreakerPolicy(options)];
+    const about = { ...target, ...policy };
+    await changeSetting(this.#session, { ...describeCall('set', target), about, options }, (client, layout, change) =>
+      setBreaker(client, layout, { ...change, target, policy }),
     );
     return about;
   }
 
   /** Lists all circuit breakers, and whether they are open. */
   async list(given?: CallOptions): Promise<readonly Breaker[]> {
-    const options = takeOptions(given, 'breakers.list()');
-    return await this.#connection.run((client, request) => listBreakers(client, this.#layout, request), options);
+    return runIn(this.#session, listBreakers, takeOptions(given, 'breakers.list()'));
   }
 
   /** Closes a circuit breaker without waiting for a probe. Resolves to the number that were open, which a family may have many of. */
-  async close(subject: BreakerSubject, given?: BreakerOptions): Promise<number> {
+  async close(subject: BreakerSubject, given?: SettingOptions): Promise<number> {
     const options = takeOptions(given, 'breakers.close()', ['by']);
     const target = toTarget(subject);
-    return await this.#audited({ ...describeCall('close', target, options), isChange: Boolean }, () =>
-      this.#connection.run((client, request) => closeBreaker(client, this.#layout, { target, ...request }), options),
+    const call = { ...describeCall('close', target), isChange: Boolean, options };
+    return changeSetting(this.#session, call, (client, layout, change) =>
+      closeBreaker(client, layout, { ...change, target }),
     );
   }
 
   /** Removes a circuit breaker, and resolves to whether it existed. A key then has that of its family. */
-  async remove(subject: BreakerSubject, given?: BreakerOptions): Promise<boolean> {
+  async remove(subject: BreakerSubject, given?: SettingOptions): Promise<boolean> {
     const options = takeOptions(given, 'breakers.remove()', ['by']);
-    const change = { target: toTarget(subject), by: options?.by ?? 'sdk' };
-    return await this.#audited({ ...describeCall('remove', change.target, options), isChange: Boolean }, () =>
-      this.#connection.run(
-        (client, request) => removeBreaker(client, this.#layout, { ...change, ...request }),
-        options,
-      ),
+    const target = toTarget(subject);
+    const call = { ...describeCall('remove', target), isChange: Boolean, options };
+    return changeSetting(this.#session, call, (client, layout, change) =>
+      removeBreaker(client, layout, { ...change, target }),
     );
-  }
-
-  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
-    return audited({ connection: this.#connection, root: this.#layout.root }, call, change);
   }
 }
 
-function describeCall(verb: 'set' | 'close' | 'remove', target: BreakerTarget, options: BreakerOptions | undefined) {
+function describeCall(verb: 'set' | 'close' | 'remove', target: BreakerTarget) {
   const call = `breakers.${verb}()`;
-  return {
-    action: `breaker.${verb}` as const,
-    call,
-    object: `breaker:${target.name}`,
-    by: options?.by,
-    about: { ...target },
-  };
+  return { action: `breaker.${verb}` as const, call, object: `breaker:${target.name}`, about: { ...target } };
 }
 
 function toTarget(subject: BreakerSubject): BreakerTarget {
-  const given = Object.entries(typeof subject === 'object' ? (subject ?? {}) : {}).filter(
-    ([, name]) => name !== undefined,
-  );
-  const [kind, name] = given[0] ?? [];
-  if (given.length === 1) return checkBreakerTarget({ kind, name });
+  const target = parseSubject(subject);
+  if (target !== undefined) return checkBreakerTarget(target);
   throw invalidArgument('A circuit breaker requires exactly one of `handler` and `key`.', {
     advice: "Example: { handler: 'embed' }.",
   });

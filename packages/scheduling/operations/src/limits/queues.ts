@@ -1,8 +1,7 @@
 import { DURATION_MS_MAX, findDurationAdvice, toDurationMs } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
-import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
+import { type ReeveSession, runIn } from '@reeve/sdk-core/connection/session-access';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
 import type { Duration } from '@reeve/sdk-core/options/submit-options';
 import { requireFields, type TaskPhase } from '@reeve/sdk-core/results/task-filter';
@@ -11,10 +10,10 @@ import { listRateLimits, readRateLimits } from '@reeve/sdk-core/settings/rate-se
 import { invalidArgument, quoteValue, requireQueueName, requireText } from '@reeve/sdk-core/submit/argument-checks';
 import { readMaxBacklogs, readQueueLateness, readQueueLimits, readQueuePauses } from '@reeve/sdk-core/waiting/limits';
 import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
-import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
-import { UNKNOWN_QUEUE } from '@reeve/tasks';
+import { type Layout, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { byBacklog, type TaskCounts } from '../query/overview.ts';
 import { countQueues, sumTallies } from '../query/task-counts.ts';
+import { changeSetting, type SettingOptions } from './change-setting.ts';
 
 /**
  * The task counts and settings of a queue. `waiting` is the sum of `ready`, `delayed`, `retrying` and `sleeping`.
@@ -45,14 +44,7 @@ export interface QueueSettings {
   readonly late?: Duration | null | undefined;
 }
 
-/** Options for changing a queue. */
-export interface QueueOptions extends CallOptions {
-  /** The author, for the configuration history. Default: `sdk`. */
-  readonly by?: string | undefined;
-}
-
 const LIMIT_MAX = 1_000_000;
-const OPTIONS = ['by', 'signal', 'timeoutMs'];
 
 /** Counts, pauses and limits queues. All methods are idempotent, and cost the same at any backlog. */
 export class Queues {
@@ -71,66 +63,50 @@ export class Queues {
   async get(queue: string, given?: CallOptions): Promise<QueueReport> {
     const options = takeOptions(given, 'queues.get()');
     requireQueueName(queue, 'queue');
-    return (await this.#run(readQueues, options)).describe(queue);
+    return (await runIn(this.#session, readQueues, options)).describe(queue);
   }
 
   /** Lists the queues that have tasks or settings, largest backlog first. */
   async list(given?: CallOptions): Promise<readonly QueueReport[]> {
     const options = takeOptions(given, 'queues.list()');
-    const { names, describe } = await this.#run(readQueues, options);
+    const { names, describe } = await runIn(this.#session, readQueues, options);
     return names.map(describe).sort(byBacklog);
   }
 
   /** Stops assigning the tasks of a queue. Running tasks continue, and new tasks are accepted. */
-  async pause(queue: string, options: QueueOptions & { readonly reason?: string | undefined } = {}): Promise<void> {
-    const change = { of: { queue }, by: checkChange(queue, options, [...OPTIONS, 'reason']), reason: options.reason };
-    requireText(change.reason, 'reason');
-    await this.#audited(
-      { action: 'queue.pause', call: 'queues.pause()', object: `queue:${queue}`, by: options.by },
-      () => this.#run((client, { layout, request }) => pauseTasks(client, layout, { ...change, ...request }), options),
+  async pause(queue: string, given?: SettingOptions & { readonly reason?: string | undefined }): Promise<void> {
+    const { reason, ...options } = takeOptions(given, 'queues.pause()', ['by', 'reason']);
+    requireQueueName(queue, 'queue');
+    requireText(reason, 'reason');
+    await changeSetting(
+      this.#session,
+      { action: 'queue.pause', call: 'queues.pause()', object: `queue:${queue}`, options },
+      (client, layout, change) => pauseTasks(client, layout, { ...change, of: { queue }, reason }),
     );
   }
 
   /** Resumes a queue, if it is paused. */
-  async resume(queue: string, options: QueueOptions = {}): Promise<void> {
-    const change = { of: { queue }, by: checkChange(queue, options, OPTIONS) };
-    await this.#audited(
-      { action: 'queue.resume', call: 'queues.resume()', object: `queue:${queue}`, by: options.by },
-      () => this.#run((client, { layout, request }) => resumeTasks(client, layout, { ...change, ...request }), options),
+  async resume(queue: string, given?: SettingOptions): Promise<void> {
+    const options = takeOptions(given, 'queues.resume()', ['by']);
+    requireQueueName(queue, 'queue');
+    await changeSetting(
+      this.#session,
+      { action: 'queue.resume', call: 'queues.resume()', object: `queue:${queue}`, options },
+      (client, layout, change) => resumeTasks(client, layout, { ...change, of: { queue } }),
     );
   }
 
   /** Changes the given settings, and keeps the others. Running tasks continue. */
-  async set(queue: string, settings: QueueSettings, options: QueueOptions = {}): Promise<void> {
-    const change = { queue, by: checkChange(queue, options, OPTIONS), ...parseSettings(settings) };
-    await this.#audited(
-      {
-        action: 'queue.update',
-        call: 'queues.set()',
-        object: `queue:${queue}`,
-        by: options.by,
-        about: { ...settings },
-      },
-      () => this.#run((client, { layout, request }) => updateQueue(client, layout, { ...change, ...request }), options),
+  async set(queue: string, settings: QueueSettings, given?: SettingOptions): Promise<void> {
+    const options = takeOptions(given, 'queues.set()', ['by']);
+    requireQueueName(queue, 'queue');
+    const update = { queue, ...parseSettings(settings) };
+    await changeSetting(
+      this.#session,
+      { action: 'queue.update', call: 'queues.set()', object: `queue:${queue}`, about: { ...settings }, options },
+      (client, layout, change) => updateQueue(client, layout, { ...change, ...update }),
     );
   }
-
-  #run<T>(work: (client: Coordination, scan: ScanOptions) => Promise<T>, options: CallOptions | undefined): Promise<T> {
-    const { connection, layout } = this.#session;
-    return connection.run((client, request) => work(client, { layout, request }), options);
-  }
-
-  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
-    return audited({ connection: this.#session.connection, root: this.#session.layout.root }, call, change);
-  }
-}
-
-/** Returns the author. */
-function checkChange(queue: string, options: QueueOptions, known: readonly string[]): string {
-  requireQueueName(queue, 'queue');
-  requireFields(options, 'option', known);
-  requireText(options.by, 'by');
-  return options.by ?? 'sdk';
 }
 
 function parseSettings(settings: QueueSettings) {
@@ -155,11 +131,10 @@ function parseSettings(settings: QueueSettings) {
   };
 }
 
-async function readQueues(client: Coordination, scan: ScanOptions) {
-  const { layout, request } = scan;
+async function readQueues(client: Coordination, layout: Layout, request: RequestOptions) {
   const primary = await new MembershipReader(client, layout, request).primary();
   const [{ queues, counts }, pauses, limits, backlogs, lateness, allRates] = await Promise.all([
-    countQueues(client, scan, primary),
+    countQueues(client, { layout, request }, primary),
     readQueuePauses(client, layout, request),
     readQueueLimits(client, layout, request),
     readMaxBacklogs(client, layout, request),

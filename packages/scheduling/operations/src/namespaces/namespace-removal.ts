@@ -1,9 +1,9 @@
 import { inNamespace } from '@reeve/access';
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { erasuresFullError } from '@reeve/sdk-core/history/history-client';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import { countUnfinished } from '@reeve/sdk-core/waiting/bucket-sample';
 import { listFolders } from '@reeve/sdk-core/waiting/task-scan';
 import {
   addPlainFolders,
@@ -50,10 +50,8 @@ export class NamespaceRemoval {
       if (unfinished > 0) return this.#reopen(unfinished);
     }
     // Not earlier, because a concurrent submit can still cancel the deletion.
-    const history = new HistoryStore(
-      await inNamespace(this.#client, this.#defaultRoot, this.#request),
-      this.#defaultRoot,
-    );
+    const client = await inNamespace(this.#client, this.#defaultRoot, this.#request);
+    const history = new HistoryStore(client, this.#defaultRoot);
     const erasure = await history.requestErasure({ namespace: this.#name }, this.#request);
     if (erasure.kind === 'full') throw erasuresFullError();
     await this.#removeRest();
@@ -61,8 +59,7 @@ export class NamespaceRemoval {
 
   /** Marks the namespace as being deleted, which makes masters leave it. */
   async #close(found: StoredNamespace): Promise<void> {
-    const sizes = await readBucketSizes(this.#client, { layout: this.#layout, request: this.#request });
-    const unfinished = sizes.reduce((sum, { asked, finished }) => sum + Math.max(0, asked - finished), 0);
+    const unfinished = await countUnfinished(this.#client, { layout: this.#layout, request: this.#request });
     if (unfinished > 0) throw this.#hasTasksError(unfinished);
     const workers = (await namesIn(this.#client, this.#layout.workers, this.#request)) ?? [];
     if (workers.length > 0) throw this.#hasWorkersError(workers);
@@ -110,16 +107,8 @@ export class NamespaceRemoval {
       const others = names.map((name) => `${root}/${name}`).filter((path) => path !== primary);
       for (const path of others) await removeTree(this.#client, path, this.#request);
       const last = names.length > others.length ? [primary, root] : [root];
-      try {
-        await this.#client.multi(
-          last.map((path) => ({ op: 'delete', path })),
-          this.#request,
-        );
-        return;
-      } catch (error) {
-        const code = codeOf(error);
-        if (code !== 'not_empty' && code !== 'no_node') throw error;
-      }
+      const parts = last.map((path) => ({ op: 'delete', path }) as const);
+      if (await this.#client.multi(parts, this.#request).catch(ignoreCodes('not_empty', 'no_node'))) return;
     }
   }
 

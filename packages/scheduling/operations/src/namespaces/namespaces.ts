@@ -1,13 +1,13 @@
 import { inheritRoles, inNewNamespace } from '@reeve/access';
-import { codeOf, eachLimited } from '@reeve/base';
+import { eachLimited, ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type AuditedCall, audited } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import type { Session } from '@reeve/sdk-core/connection/session-access';
 import { requireKnownOptions, takeOptions } from '@reeve/sdk-core/options/known-options';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
-import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import { countUnfinished } from '@reeve/sdk-core/waiting/bucket-sample';
 import {
   addFolders,
   addPlainFolders,
@@ -22,6 +22,7 @@ import {
   NAMESPACE_NAME_RULE,
   type NamespaceBounds,
   type NamespaceRecord,
+  namespaceAt,
   namespaceRoot,
 } from '@reeve/tasks';
 import type { NamespaceLead } from '../query/overview.ts';
@@ -62,9 +63,9 @@ export class Namespaces {
   readonly #connection: ReconnectingClient;
   readonly #root: string;
 
-  constructor(connection: ReconnectingClient, root: string) {
+  constructor({ connection, layout }: Session) {
     this.#connection = connection;
-    this.#root = root;
+    this.#root = namespaceAt(layout.root)?.root ?? layout.root;
   }
 
   /**
@@ -77,28 +78,20 @@ export class Namespaces {
   async create(name: string, given?: CallOptions): Promise<CreatedNamespace> {
     const options = takeOptions(given, 'namespaces.create()');
     checkName(name);
-    return this.#audited(
-      {
-        action: 'namespace.create',
-        call: 'namespaces.create()',
-        object: `namespace:${name}`,
-        isChange: ({ result }) => result === 'created',
-      },
-      () =>
-        this.#connection.run(async (client, request) => {
-          const store = new NamespaceStore(client, this.#root, request);
-          const result =
-            (await store.read(name)) === undefined ? await this.#createNew(client, name, request) : 'exists';
-          const stored = await store.existing(name);
-          if (stored.record.roles === 'to_inherit') {
-            await this.#addFolders(client, name);
-            await inheritRoles(client, { from: this.#root, to: this.#rootOf(name), others: 'keep' }, request);
-            await store.rolesInherited(name);
-          }
-          const report = await this.#buildReport(client, stored, request);
-          return { ...report, result: result === 'created' ? 'created' : 'unchanged' };
-        }, options),
-    );
+    const create = async (client: Coordination, request: RequestOptions): Promise<CreatedNamespace> => {
+      const store = new NamespaceStore(client, this.#root, request);
+      const result = (await store.read(name)) === undefined ? await this.#createNew(client, name, request) : 'exists';
+      const stored = await store.existing(name);
+      if (stored.record.roles === 'to_inherit') {
+        await this.#addFolders(client, name);
+        await inheritRoles(client, { from: this.#root, to: this.#rootOf(name), others: 'keep' }, request);
+        await store.rolesInherited(name);
+      }
+      const report = await this.#buildReport(client, stored, request);
+      return { ...report, result: result === 'created' ? 'created' : 'unchanged' };
+    };
+    const isChange = ({ result }: CreatedNamespace) => result === 'created';
+    return this.#audited({ ...describeCall('create', name), isChange }, () => this.#connection.run(create, options));
   }
 
   /** Lists all namespaces, starting with the default one. */
@@ -109,7 +102,8 @@ export class Namespaces {
       const names = await store.names();
       const found = new Map<string, NamespaceReport>();
       await eachLimited(names, READS_IN_FLIGHT, async (name) => {
-        const stored = await ifReadable(store.read(name));
+        // Hides the namespaces that the caller may not read.
+        const stored = await store.read(name).catch(ignoreCodes('no_auth'));
         if (stored !== undefined) found.set(name, await this.#buildReport(client, stored, request));
       });
       return names.flatMap((name) => found.get(name) ?? []);
@@ -142,13 +136,11 @@ export class Namespaces {
       if (max === null || max === undefined || (Number.isSafeInteger(max) && max > 0)) continue;
       throw invalidArgument(`Invalid \`${bound}\` limit ${quoteValue(max)}: expected a positive integer or null.`);
     }
-    await this.#audited(
-      { action: 'namespace.limit', call: 'namespaces.limit()', object: `namespace:${name}`, about: { ...change } },
-      () =>
-        this.#connection.run(
-          (client, request) => new NamespaceStore(client, this.#root, request).limit(name, change),
-          options,
-        ),
+    await this.#audited({ ...describeCall('limit', name), about: { ...change } }, () =>
+      this.#connection.run(
+        (client, request) => new NamespaceStore(client, this.#root, request).limit(name, change),
+        options,
+      ),
     );
     return this.get(name, options);
   }
@@ -172,9 +164,8 @@ export class Namespaces {
     const place = { root: this.#root, namespace: name };
     try {
       await this.#connection.repeat(call, (client) => new NamespaceStore(client, this.#root, call.request).known(name));
-      await this.#audited(
-        { action: 'namespace.delete', call: 'namespaces.delete()', object: `namespace:${name}` },
-        () => this.#connection.repeat(call, (client) => new NamespaceRemoval(client, place, call.request).run()),
+      await this.#audited(describeCall('delete', name), () =>
+        this.#connection.repeat(call, (client) => new NamespaceRemoval(client, place, call.request).run()),
       );
     } finally {
       call.dispose();
@@ -207,12 +198,12 @@ export class Namespaces {
 
   async #buildReport(client: Coordination, stored: StoredNamespace, request: RequestOptions): Promise<NamespaceReport> {
     const { name, record, createdAt } = stored;
-    const root = namespaceRoot({ root: this.#root, namespace: name });
+    const root = this.#rootOf(name);
     const layout = new Layout(root);
-    const [lead, workers = [], sizes] = await Promise.all([
+    const [lead, workers = [], unfinished] = await Promise.all([
       readLead(client, { root: this.#root, namespace: name }, request),
       namesIn(client, layout.workers, request),
-      readBucketSizes(client, { layout, request }),
+      countUnfinished(client, { layout, request }),
     ]);
     return {
       ...lead,
@@ -221,31 +212,21 @@ export class Namespaces {
       ...(record.bounds !== undefined && { bounds: record.bounds }),
       ...(createdAt !== undefined && { createdAt }),
       workers: workers.length,
-      unfinished: sizes.reduce((sum, { asked, finished }) => sum + Math.max(0, asked - finished), 0),
+      unfinished,
     };
   }
 
   #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
-    return audited({ connection: this.#connection, root: this.#root, mayBeForeign: true }, call, change);
+    return audited({ connection: this.#connection, layout: new Layout(this.#root), mayBeForeign: true }, call, change);
   }
 }
 
-/** Hides namespaces that the caller may not read. */
-async function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (codeOf(error) === 'no_auth') return undefined;
-    throw error;
-  }
+function describeCall(verb: 'create' | 'limit' | 'delete', name: string) {
+  return { action: `namespace.${verb}`, call: `namespaces.${verb}()`, object: `namespace:${name}` } as const;
 }
 
 /** @throws ReeveError `invalid_argument` */
 function checkName(name: unknown): void {
   if (!isNamespaceName(name))
     throw invalidArgument(`Invalid namespace name ${quoteValue(name)}: use ${NAMESPACE_NAME_RULE}.`);
-}
-
-function invalidArgument(message: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument' }, message);
 }

@@ -1,6 +1,5 @@
-import { codeOf } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { bulkRead } from '@reeve/sdk-core/connection/bulk-read';
+import { fallBackOn, ignoreCodes } from '@reeve/base';
+import { type Coordination, type RequestOptions, readMany } from '@reeve/client';
 import { writeMulti } from '@reeve/task-store';
 import { buckets } from '@reeve/tasks';
 
@@ -9,11 +8,8 @@ export async function removeTree(client: Coordination, path: string, request: Re
   for (;;) {
     const names = await namesIn(client, path, request);
     if (names === undefined) return;
-    await removeAll(
-      client,
-      names.map((name) => `${path}/${name}`),
-      request,
-    );
+    const children = names.map((name) => `${path}/${name}`);
+    await removeAll(client, children, request);
     if (await removed(client, path, request)) return;
   }
 }
@@ -36,7 +32,7 @@ async function findNonEmptyBuckets(
 ): Promise<readonly string[]> {
   const found = paths.filter((path) => BUCKETS.has(path.slice(path.lastIndexOf('/') + 1)));
   const parts = found.map((path) => ({ op: 'getData', path }) as const);
-  const results = await bulkRead(client, { parts, perRequest: buckets.length, request });
+  const results = await readMany(client, parts, { ...request, partsMax: buckets.length });
   return found.filter((_, at) => {
     const result = results[at];
     return result !== undefined && 'stat' in result && result.stat.numChildren > 0;
@@ -46,28 +42,12 @@ async function findNonEmptyBuckets(
 const BUCKETS: ReadonlySet<string> = new Set(buckets);
 
 /** Returns the child names, or undefined if the znode does not exist. */
-export async function namesIn(
-  client: Coordination,
-  path: string,
-  request: RequestOptions,
-): Promise<readonly string[] | undefined> {
-  try {
-    return await client.getChildren(path, request);
-  } catch (error) {
-    if (codeOf(error) !== 'no_node') throw error;
-    return undefined;
-  }
+export function namesIn(client: Coordination, path: string, request: RequestOptions) {
+  return client.getChildren(path, request).catch(ignoreCodes('no_node'));
 }
 
 /** Deletes a znode unless it has children. Returns whether it is gone. */
-export async function removed(client: Coordination, path: string, request: RequestOptions): Promise<boolean> {
-  try {
-    await client.delete(path, request);
-    return true;
-  } catch (error) {
-    const code = codeOf(error);
-    if (code === 'no_node') return true;
-    if (code === 'not_empty') return false;
-    throw error;
-  }
+export function removed(client: Coordination, path: string, request: RequestOptions): Promise<boolean> {
+  const deletion = client.delete(path, request).catch(ignoreCodes('no_node'));
+  return deletion.then(() => true, fallBackOn('not_empty', false));
 }

@@ -119,12 +119,8 @@ export class MatchingTasks {
   ): Promise<{ readonly index: TaskIndex; readonly records: WholeRecords }> {
     const running = await this.#readWantedRunning(client, request);
     const records = await readFirstTasks(client, { taskIds, layout: this.#session.layout, request });
-    const index = await this.#index(
-      client,
-      { taskIds: [...records.keys()], open: new Set(), request, records },
-      running,
-    );
-    return { index, records };
+    const toRead = { taskIds: [...records.keys()], open: new Set<TaskId>(), request, records };
+    return { index: await this.#index(client, toRead, running), records };
   }
 
   /** Call it before reading statuses. Otherwise a task that finishes between the two reads would appear to be waiting. */

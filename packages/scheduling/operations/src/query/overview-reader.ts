@@ -1,15 +1,21 @@
 import type { Coordination } from '@reeve/client';
-import type { BucketSize } from '@reeve/sdk-core/waiting/bucket-sample';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import { type BucketSize, readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sample';
 import { type ScanOptions, scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
 import { getDueAt } from '@reeve/task-index';
 import { BLOB_WAIT, listBlobWaits, programName, UNKNOWN_QUEUE } from '@reeve/tasks';
 import { type TaskSurvey, type WaitingGroup, withStranded } from './build-overview.ts';
 import { type ClusterState, readClusterState } from './cluster-state.ts';
 import { byBacklog, type QueueSummary, type TaskCounts } from './overview.ts';
-import { type CountedQueues, completeCounts, countSample, readPublishedCounts, sumTallies } from './task-counts.ts';
+import {
+  type CountedQueues,
+  completeCounts,
+  countSample,
+  readPublishedCounts,
+  sampleWaiting,
+  sumTallies,
+  type WaitingSample,
+} from './task-counts.ts';
 import { type ClusterView, reasonOfEach } from './waiting-reasons.ts';
-import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
 
 /** Enough for a primary that keeps up. An operator who looks at a cluster in trouble needs an estimate now. */
 const COUNTS_WAIT_MS = 400;

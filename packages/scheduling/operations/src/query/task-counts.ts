@@ -1,10 +1,15 @@
 import { sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
-import { FINISHED, sampleBuckets } from '@reeve/sdk-core/waiting/bucket-sample';
-import { readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sizes';
+import {
+  type BucketSize,
+  FINISHED,
+  listWaitingSample,
+  readBucketSizes,
+  sampleBuckets,
+} from '@reeve/sdk-core/waiting/bucket-sample';
 import type { PrimarySummary } from '@reeve/sdk-core/waiting/membership-reader';
-import { sampleSpecs, sampleStatuses } from '@reeve/sdk-core/waiting/task-records';
-import { type ScanOptions, scanAssignments, scanBuckets } from '@reeve/sdk-core/waiting/task-scan';
+import { addRetries, sampleSpecs, sampleStatuses } from '@reeve/sdk-core/waiting/task-records';
+import { type Running, type ScanOptions, scanAssignments, scanBuckets } from '@reeve/sdk-core/waiting/task-scan';
 import { readAll, readChangeZxid, TaskStore } from '@reeve/task-store';
 import {
   addToTallies,
@@ -15,11 +20,12 @@ import {
   decodeCounts,
   findValue,
   type QueueTallies,
+  type RetryRecord,
   type StateTally,
   type TaskId,
+  type TaskSpec,
   UNKNOWN_QUEUE,
 } from '@reeve/tasks';
-import { sampleWaiting, type WaitingSample } from './waiting-sample.ts';
 
 /** How long to wait for the primary to catch up, unless that is more than a third of the operation's time. */
 const WAIT_MS_MAX = 5_000;
@@ -38,11 +44,8 @@ export async function countQueues(
 ): Promise<CountedQueues> {
   return completeCounts(await readPublishedCounts(client, scan, { primary }), async () => {
     const [sizes, running] = await Promise.all([readBucketSizes(client, scan), scanAssignments(client, scan)]);
-    return countSample(client, scan, {
-      sizes,
-      running,
-      waiting: await sampleWaiting(client, scan, { sizes, running }),
-    });
+    const waiting = await sampleWaiting(client, scan, { sizes, running });
+    return countSample(client, scan, { sizes, running, waiting });
   });
 }
 
@@ -54,16 +57,6 @@ export async function completeCounts(
   return { ...(queues === undefined ? await count() : { queues, counts: 'exact' }), pins, missingChanges };
 }
 
-/** Returns undefined without a primary that catches up within `waitMs`. */
-export async function readPublishedCounts(
-  client: Coordination,
-  scan: ScanOptions,
-  { primary, waitMs = WAIT_MS_MAX }: { readonly primary: PrimarySummary | undefined; readonly waitMs?: number },
-): Promise<CountsRecord | undefined> {
-  const isCounting = primary !== undefined && primary.failing === undefined;
-  return isCounting ? await awaitPublished(client, scan, { epoch: primary.epoch, waitMs }) : undefined;
-}
-
 /** Adds up tallies. `waiting` is the sum of the four phases. */
 export function sumTallies(tallies: readonly StateTally[]): Readonly<Record<CountedState | 'waiting', number>> {
   const sum = (state: CountedState) => Math.round(tallies.reduce((tasks, tally) => tasks + (tally[state] ?? 0), 0));
@@ -71,18 +64,22 @@ export function sumTallies(tallies: readonly StateTally[]): Readonly<Record<Coun
   return { waiting: sums.ready + sums.delayed + sums.retrying + sums.sleeping, ...sums };
 }
 
-/** Waits for counts that include the changes before this call, so that a caller sees its own submits. */
-async function awaitPublished(
+/**
+ * Waits for counts that include the changes before this call, so that a caller sees its own submits. Returns undefined
+ * without a primary that catches up within `waitMs`.
+ */
+export async function readPublishedCounts(
   client: Coordination,
   { layout, request }: ScanOptions,
-  { epoch, waitMs }: { readonly epoch: number; readonly waitMs: number },
+  { primary, waitMs = WAIT_MS_MAX }: { readonly primary: PrimarySummary | undefined; readonly waitMs?: number },
 ): Promise<CountsRecord | undefined> {
+  if (primary === undefined || primary.failing !== undefined) return undefined;
   const zxid = await readChangeZxid(client, layout, request);
   const deadline = performance.now() + Math.min(waitMs, (request.timeoutMs ?? Infinity) / 3);
   for (let delayMs = POLL_MS; ; delayMs *= 1.25) {
     const [found] = await readAll(client, [layout.counts], request);
     const record = found !== undefined && 'data' in found ? decodeCounts(found.data) : undefined;
-    if (record?.epoch === epoch && record.zxid >= zxid) return record;
+    if (record?.epoch === primary.epoch && record.zxid >= zxid) return record;
     if (performance.now() + delayMs > deadline) return undefined;
     await sleep(delayMs);
   }
@@ -114,4 +111,42 @@ export async function countSample(
   }
   const hasReadAll = waiting.every(({ weight }) => weight <= 1) && endedSpecs.length === finished.length;
   return { queues, counts: hasReadAll && ended.factor === 1 ? 'exact' : 'estimated' };
+}
+
+/** A waiting task of a sample. */
+interface SampledTask {
+  readonly taskId: TaskId;
+  /** Undefined if it is missing or unreadable. */
+  readonly spec: TaskSpec | undefined;
+  readonly retry?: RetryRecord;
+  readonly retriedAt: number | undefined;
+  /** The number of tasks that it stands for. */
+  readonly weight: number;
+}
+
+/** The result of `sampleWaiting`, and what it is taken from. */
+export interface WaitingSample {
+  readonly sizes: readonly BucketSize[];
+  readonly running: Running;
+  readonly waiting: readonly SampledTask[];
+}
+
+/** Reads all waiting tasks, or a sample of them. The oldest of the sampled buckets comes first, as a copy with the weight 0. */
+export async function sampleWaiting(
+  client: Coordination,
+  scan: ScanOptions,
+  population: Omit<WaitingSample, 'waiting'>,
+): Promise<readonly SampledTask[]> {
+  const { taskIds, factor } = await listWaitingSample(client, scan, population);
+  // One read for all buckets: a read per bucket would take hundreds of round trips.
+  const [sampled, first] = await Promise.all([
+    sampleSpecs(client, scan, taskIds),
+    sampleSpecs(client, scan, taskIds.toSorted().slice(0, 1)),
+  ]);
+  const tasks = [...first.map((task) => ({ ...task, weight: 0 })), ...sampled].map(({ record, weight, ...task }) => ({
+    ...task,
+    spec: record,
+    weight: weight * factor,
+  }));
+  return addRetries(client, scan, tasks);
 }

@@ -1,30 +1,18 @@
 import { chunk } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { childTime } from '@reeve/sdk-core/children/child-id';
+import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
 import type { ReeveSession } from '@reeve/sdk-core/connection/session-access';
 import { decryptReport } from '@reeve/sdk-core/encryption/tasks';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { TaskFilter, TaskState } from '@reeve/sdk-core/results/task-filter';
-import { quoteValue } from '@reeve/sdk-core/submit/argument-checks';
+import { invalidArgument, quoteValue } from '@reeve/sdk-core/submit/argument-checks';
 import type { WholeRecords } from '@reeve/sdk-core/waiting/read-unread';
 import type { IndexFilter, TaskIndex } from '@reeve/task-index';
-import { type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
+import { childTime } from '@reeve/task-store/child-id';
+import { type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { BUCKET_GROUPS, MatchingTasks } from './matching-tasks.ts';
 
 /** Filters and pagination for `reeve.list()`. */
-export interface ListOptions extends TaskFilter, PageOptions {
-  /** Filter by state. */
-  readonly state?: TaskState | undefined;
-  /** Filter by queue. */
-  readonly queue?: string | undefined;
-  /** Filter by parent task. */
-  readonly parent?: TaskId | undefined;
-  /** Filter by tags; all must match. */
-  readonly tags?: Tags | undefined;
-  /** Only tasks submitted at or after this time, as a `Date` or in milliseconds since the epoch. */
-  readonly since?: Date | number | undefined;
-}
+export interface ListOptions extends TaskFilter, PageOptions {}
 
 /** Selects a page of a list. */
 export interface PageOptions {
@@ -76,72 +64,47 @@ export async function decryptPage(connection: ReconnectingClient, page: TaskPage
   return { ...page, tasks: await Promise.all(page.tasks.map(decrypt)) };
 }
 
-/** Lists tasks by scanning the buckets, without involving a master. */
-export class TaskLister {
-  readonly #query: PageQuery;
-  readonly #matching: MatchingTasks;
-
-  constructor(session: ReeveSession, query: PageQuery) {
-    this.#query = query;
-    this.#matching = new MatchingTasks(session, query.filter);
-  }
-
-  /** Returns one page of matching tasks, newest first. */
-  async page(client: Coordination, request: RequestOptions): Promise<TaskPage> {
-    const limit = checkedLimit(this.#query.limit ?? LIMIT_DEFAULT);
-    const taskIds = await this.#newestIds(client, request);
+/** Returns one page of the tasks in the tree, newest first. It scans the buckets, without involving a master. */
+export function listLive(session: ReeveSession, query: PageQuery, options: CallOptions): Promise<TaskPage> {
+  const { filter } = query;
+  return session.connection.run(async (client, request) => {
+    const limit = checkedLimit(query.limit ?? LIMIT_DEFAULT);
+    const matching = new MatchingTasks(session, filter);
+    // The candidates are found without reading any task.
+    const newest = new Newest(query);
+    if (filter.state?.every((state) => state === 'running'))
+      newest.add((await matching.readRunning(client, request)).keys());
+    else for (const names of BUCKET_GROUPS) newest.add((await matching.preselect(client, names, request)).taskIds);
+    const taskIds = newest.take();
     const tasks: TaskSummary[] = [];
-    for await (const task of this.#readMatches(client, taskIds, request)) {
-      if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
-      tasks.push(task);
-    }
-    return { tasks, ...(taskIds.length === SCANNED_MAX ? nextAfter(taskIds.at(-1)) : {}) };
-  }
-
-  async *#readMatches(
-    client: Coordination,
-    taskIds: readonly TaskId[],
-    request: RequestOptions,
-  ): AsyncGenerator<TaskSummary> {
     for (const batch of chunk(taskIds, READ_BATCH)) {
-      let unread = await this.#matching.dropOtherOutcomes(client, batch, request);
+      let unread = await matching.dropOtherOutcomes(client, batch, request);
       while (unread.length > 0) {
-        const { index, records } = await this.#matching.readFirst(client, unread, request);
+        const { index, records } = await matching.readFirst(client, unread, request);
         unread = unread.slice(records.size);
-        yield* this.#listMatches(index, records);
+        tasks.push(...summarizeMatches(index, records, filter));
+        if (tasks.length > limit) return { tasks: tasks.slice(0, limit), ...nextAfter(tasks[limit - 1]?.taskId) };
       }
     }
-  }
+    return { tasks, ...(taskIds.length === SCANNED_MAX ? nextAfter(taskIds.at(-1)) : {}) };
+  }, options);
+}
 
-  /** Finds the newest candidate ids without reading any task. */
-  async #newestIds(client: Coordination, request: RequestOptions): Promise<readonly TaskId[]> {
-    const newest = new Newest(this.#query);
-    if (this.#query.filter.state?.every((state) => state === 'running')) {
-      newest.add((await this.#matching.readRunning(client, request)).keys());
-    } else {
-      for (const names of BUCKET_GROUPS) newest.add((await this.#matching.preselect(client, names, request)).taskIds);
-    }
-    return newest.take();
-  }
-
-  #listMatches(index: TaskIndex, records: WholeRecords): readonly TaskSummary[] {
-    const matches = new Set(index.ids(this.#query.filter));
-    return [...records].flatMap(([taskId, { spec, status }]): readonly TaskSummary[] => {
-      const task = matches.has(taskId) ? index.get(taskId) : undefined;
-      if (task === undefined) return [];
-      const problem = [spec, status].find((record) => record.kind === 'unreadable')?.error.message;
-      return [
-        {
-          taskId,
-          state: task.state,
-          ...(spec.kind === 'found' && { spec: spec.value }),
-          ...(status.kind === 'found' && { status: status.value }),
-          ...(task.state === 'running' && task.worker && { workerId: task.worker.workerId }),
-          ...(problem !== undefined && { problem }),
-        },
-      ];
-    });
-  }
+function summarizeMatches(index: TaskIndex, records: WholeRecords, filter: IndexFilter): readonly TaskSummary[] {
+  const matches = new Set(index.ids(filter));
+  return [...records].flatMap(([taskId, { spec, status }]) => {
+    const task = matches.has(taskId) ? index.get(taskId) : undefined;
+    if (task === undefined) return [];
+    const problem = [spec, status].find((record) => record.kind === 'unreadable')?.error.message;
+    return {
+      taskId,
+      state: task.state,
+      ...(spec.kind === 'found' && { spec: spec.value }),
+      ...(status.kind === 'found' && { status: status.value }),
+      ...(task.state === 'running' && task.worker && { workerId: task.worker.workerId }),
+      ...(problem !== undefined && { problem }),
+    };
+  });
 }
 
 /** A rank prefix that sorts after every character of an id. */
@@ -197,8 +160,5 @@ function nextAfter(taskId: TaskId | undefined): { readonly next?: TaskId } {
 
 function checkedLimit(limit: number): number {
   if (Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX) return limit;
-  throw new ReeveError(
-    { code: 'invalid_argument' },
-    `Invalid \`limit\` ${quoteValue(limit)}: expected an integer between 1 and ${LIMIT_MAX}.`,
-  );
+  throw invalidArgument(`Invalid \`limit\` ${quoteValue(limit)}: expected an integer between 1 and ${LIMIT_MAX}.`);
 }

@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
+import { parentsByWorker } from '@reeve/sdk-core/waiting/explain-tasks';
 import type { PrimarySummary, WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
-import { parentsByWorker } from '@reeve/sdk-core/waiting/parents';
 import { listTaskIds } from '@reeve/sdk-core/waiting/task-records';
 import type { Running, ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 import { buildExplainer, NO_PRIMARY, readWaitingFacts } from '@reeve/sdk-core/waiting/waiting-facts';
@@ -28,13 +28,9 @@ export async function reasonOfEach(
   if (waiting.length === 0) return [];
   if (primary === undefined) return waiting.map(() => NO_PRIMARY);
   const specs = waiting.map(({ spec }) => spec);
+  const parents = parentsByWorker(running, specs);
   const cancels = await listTaskIds(client, scan, scan.layout.cancels);
   const tasks = waiting.map((task) => ({ ...task, ...(cancels.has(task.taskId) && { cancel: 'requested' as const }) }));
-  const facts = await readWaitingFacts(client, scan, {
-    tasks,
-    workers,
-    primary,
-    parents: parentsByWorker(running, specs),
-  });
+  const facts = await readWaitingFacts(client, scan, { tasks, workers, primary, parents });
   return tasks.map(buildExplainer(facts, Date.now()));
 }

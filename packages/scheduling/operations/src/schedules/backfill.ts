@@ -2,7 +2,7 @@ import type { Coordination } from '@reeve/client';
 import type { PastTask, PlannedTick, Schedule, StoredSchedule } from '@reeve/schedules';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
 import type { UsedIdFinder } from '@reeve/sdk-core/history/used-ids';
-import { ReeveError } from '@reeve/sdk-core/reeve-error';
+import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import type { ScanOptions } from '@reeve/sdk-core/waiting/task-scan';
 import { existAll, TaskStore } from '@reeve/task-store';
 import { findValue, type NewTask, type Outcome, type TaskId } from '@reeve/tasks';
@@ -114,7 +114,7 @@ function refuseUnknownTicks(plan: readonly PlannedBackfill[]): void {
     times.length === 1 ? `The run at ${times[0]}` : `${times.length} runs from ${times[0]} to ${times.at(-1)}`;
   const advice = "Narrow the range, or repeat every finished run in it with --rerun all (`rerun: 'all'`).";
   const message = `${which} may have run before: the schedule was active then, but no task is retained or archived.`;
-  throw new ReeveError({ code: 'invalid_argument', advice }, message);
+  throw invalidArgument(message, { advice });
 }
 
 export function buildBackfillTasks(
@@ -142,20 +142,15 @@ async function addTasks(
 ): Promise<readonly TickHistory[]> {
   const candidates = histories.map((history, index) => ({ history, taskId: candidateId(history, index) }));
   const taskIds = candidates.map(({ taskId }) => taskId);
-  const exists = await existAll(
-    client,
-    taskIds.map((taskId) => layout.task(taskId)),
-    request,
-  );
+  const paths = taskIds.map((taskId) => layout.task(taskId));
+  const exists = await existAll(client, paths, request);
   const live = taskIds.filter((_, index) => exists[index]);
   const statuses = await new TaskStore(client, layout).readStatusOutlines(live, request);
   const states = new Map<TaskId, PastTask['state']>(
     live.map((taskId, index) => [taskId, findValue(statuses[index])?.outcome ?? 'unfinished']),
   );
-  const used = await usedIds.find(
-    taskIds.filter((taskId) => !states.has(taskId)),
-    options,
-  );
+  const missing = taskIds.filter((taskId) => !states.has(taskId));
+  const used = await usedIds.find(missing, options);
   for (const taskId of used?.live ?? []) states.set(taskId, 'unfinished');
   for (const [taskId, { status }] of used?.archived ?? []) states.set(taskId, status.outcome);
   return candidates.flatMap(({ history, taskId }) => {
@@ -174,12 +169,11 @@ function listTicks(schedule: Schedule, { from, until }: Range, library: Library)
   const ticks: PlannedTick[] = [];
   for (let at = next(from - 1); at !== undefined && at < until; at = next(at)) {
     if (at > now)
-      throw invalidArgument(
-        `Cannot backfill ${new Date(at).toISOString()}, which is in the future.`,
-        'Choose an earlier end.',
-      );
+      throw invalidArgument(`Cannot backfill ${new Date(at).toISOString()}, which is in the future.`, {
+        advice: 'Choose an earlier end.',
+      });
     if (ticks.length >= TICKS_MAX)
-      throw invalidArgument(`The range has more than ${TICKS_MAX} runs.`, 'Choose a shorter range.');
+      throw invalidArgument(`The range has more than ${TICKS_MAX} runs.`, { advice: 'Choose a shorter range.' });
     const previousAt = ticks.at(-1)?.at ?? library.findTickBefore(schedule, at);
     ticks.push({ at, ...(previousAt !== undefined && { previousAt }), missed: 0 });
   }
@@ -188,19 +182,13 @@ function listTicks(schedule: Schedule, { from, until }: Range, library: Library)
 
 function checkBackfill(
   { task }: Schedule,
-  { from, until, parallel, rerun }: Omit<BackfillOptions, keyof Range> & Range,
+  { from, until, parallel }: Omit<BackfillOptions, keyof Range> & Range,
 ): void {
   if (task.unique !== undefined) {
     const message = `Cannot backfill a schedule whose tasks share the unique key ${JSON.stringify(task.unique.key)}.`;
-    throw invalidArgument(message, 'Submit a single run with "reeve schedules run".');
+    throw invalidArgument(message, { advice: 'Submit a single run with "reeve schedules run".' });
   }
   if (parallel !== undefined && !(Number.isInteger(parallel) && parallel >= 1 && parallel <= PARALLEL_MAX))
     throw invalidArgument(`parallel must be an integer between 1 and ${PARALLEL_MAX}; got ${parallel}.`);
-  if (rerun !== undefined && rerun !== 'failed' && rerun !== 'all')
-    throw invalidArgument('rerun must be "failed" or "all".');
   if (from >= until) throw invalidArgument('The end of the range must be after its start.');
-}
-
-function invalidArgument(message: string, advice?: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument', ...(advice !== undefined && { advice }) }, message);
 }

@@ -6,7 +6,7 @@ import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
 import { type AnyScheduleRequest, buildSchedule } from './schedule-request.ts';
-import { type Library, requireWritten, TRIES_MAX, WriteConflict } from './schedule-writes.ts';
+import { type Library, requireWritten, retryOnConflict } from './schedule-writes.ts';
 
 /** What a write did to a schedule. */
 export type PutResult = 'created' | 'changed' | 'unchanged';
@@ -112,7 +112,11 @@ export async function applyAll(
     const before = found[at];
     // An identical schedule from another source stays with that source.
     const isForeign = conflicts !== undefined && before !== undefined && before.schedule.source !== source;
-    const result = isForeign ? 'unchanged' : await putWithRetry(context, { ...schedule, source }, { before, mode });
+    const put = async (tries: number) => {
+      const [current] = tries === 1 ? [before] : await store.read([schedule.name]);
+      return putSchedule(context, { ...schedule, source }, { before: current, mode });
+    };
+    const result = isForeign ? 'unchanged' : await retryOnConflict(put);
     const next = library.compileRule(schedule)(now);
     reports[at] = { name: schedule.name, result, next: next === undefined ? [] : [next] };
   });
@@ -158,21 +162,4 @@ function refusePruningAll(source: string, count: number): ReeveError {
   const advice =
     'If this is a different file with the same name, give it its own --source. Otherwise delete the schedules by name.';
   return new ReeveError({ code: 'refused', advice }, message);
-}
-
-/** Writes a schedule, and rereads it after a concurrent change. */
-async function putWithRetry(
-  context: WriteContext,
-  schedule: Schedule,
-  { before, mode }: Parameters<typeof putSchedule>[2],
-): Promise<PutResult> {
-  let known = before;
-  for (let tries = 1; ; tries += 1) {
-    try {
-      return await putSchedule(context, schedule, { before: known, mode });
-    } catch (error) {
-      if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
-      [known] = await context.store.read([schedule.name]);
-    }
-  }
 }

@@ -1,3 +1,4 @@
+import { sleep } from '@reeve/base/timers';
 import type { StoredSchedule } from '@reeve/schedules';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { ScheduleStore, WriteResult } from '@reeve/task-store/schedules';
@@ -7,21 +8,23 @@ import type { Layout, NewTask, TaskId } from '@reeve/tasks';
 export type Library = typeof import('@reeve/schedules');
 
 /** Maximum number of tries of a write that conflicts with others. */
-export const TRIES_MAX = 20;
+const TRIES_MAX = 20;
 const PAUSE_MS = 50;
 
-/** Repeats a read-modify-write until it meets no concurrent change. */
-export async function retryOnConflict<T>(work: () => Promise<T>): Promise<T> {
-  const { sleep } = await import('@reeve/base/timers');
+/** Repeats a read-modify-write until it meets no concurrent change. @throws WriteConflict */
+export async function retryOnConflict<T>(work: (tries: number) => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries += 1) {
-    const result = await work();
-    if (result !== 'changed_meanwhile' || tries >= TRIES_MAX) return result;
-    await sleep(PAUSE_MS * tries * Math.random());
+    try {
+      return await work(tries);
+    } catch (error) {
+      if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
+      await sleep(PAUSE_MS * tries * Math.random());
+    }
   }
 }
 
 /** The schedule changed after it was read. */
-export class WriteConflict extends ReeveError {
+class WriteConflict extends ReeveError {
   constructor() {
     super({ code: 'refused', reason: 'bad_version' }, 'The schedule keeps being changed concurrently. Try again.');
   }
@@ -60,13 +63,14 @@ export async function submitExtraTasks(
   { name, parallel = 1 }: { readonly name: string; readonly parallel?: number | undefined },
   buildTasks: (stored: StoredSchedule) => readonly NewTask[],
 ): Promise<TaskId | undefined> {
-  const result = await retryOnConflict(async () => {
+  return retryOnConflict(async (tries) => {
     const stored = await readExisting(store, name);
     const tasks = buildTasks(stored);
-    return tasks.length === 0 ? 'written' : store.submit(stored, tasks, parallel);
+    const result = tasks.length === 0 ? 'written' : await store.submit(stored, tasks, parallel);
+    if (result === 'written') return undefined;
+    if (typeof result === 'object') return result.takenBy;
+    if (result === 'changed_meanwhile' && tries < TRIES_MAX) throw new WriteConflict();
+    const advice = 'Check that a master is running with "reeve status".';
+    throw new ReeveError({ code: 'refused', advice }, `No master has loaded the schedule ${name} yet.`);
   });
-  if (result === 'written') return undefined;
-  if (typeof result === 'object') return result.takenBy;
-  const advice = 'Check that a master is running with "reeve status".';
-  throw new ReeveError({ code: 'refused', advice }, `No master has loaded the schedule ${name} yet.`);
 }

@@ -1,18 +1,16 @@
-import type { ValueCodec } from '@reeve/base/values';
-import type { Coordination, RequestOptions } from '@reeve/client';
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
-import { type AuditedCall, audited, toAuthor } from '@reeve/sdk-core/audit/audited';
+import { audited, toAuthor } from '@reeve/sdk-core/audit/audited';
 import type { CallOptions } from '@reeve/sdk-core/connection/call';
-import type { ReconnectingClient } from '@reeve/sdk-core/connection/reconnecting-client';
+import type { Session } from '@reeve/sdk-core/connection/session-access';
 import { decryptReport, encryptSpec } from '@reeve/sdk-core/encryption/tasks';
 import { UsedIdFinder } from '@reeve/sdk-core/history/used-ids';
 import { takeOptions } from '@reeve/sdk-core/options/known-options';
-import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
-import { getCodec } from '@reeve/sdk-core/values/connection-codec';
+import { invalidArgument, requireChoice } from '@reeve/sdk-core/submit/argument-checks';
+import { newTaskId, taskIdOf } from '@reeve/sdk-core/submit/task-id';
 import { decodeReport } from '@reeve/sdk-core/values/stored-forms';
 import { TaskChangesStore } from '@reeve/task-store';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
-import type { Layout, TaskId } from '@reeve/tasks';
+import type { TaskId } from '@reeve/tasks';
 import {
   type BackfilledTick,
   type BackfillOptions,
@@ -44,9 +42,7 @@ import {
   requireWritten,
   retryOnConflict,
   submitExtraTasks,
-  TRIES_MAX,
   unknownSchedule,
-  WriteConflict,
 } from './schedule-writes.ts';
 import { readTaskFates } from './task-fates.ts';
 
@@ -55,24 +51,22 @@ export interface PutReport extends ScheduleReport {
   readonly result: PutResult;
 }
 
-export type { BackfilledTick, BackfillOptions };
-
 const TICKS_SHOWN = 5;
 const AUTHOR_NAMES_MAX = 20;
 const AUTHOR_LENGTH_MAX = 1_000;
+
+type Change = (context: WriteContext, before: StoredSchedule | undefined) => Promise<PutResult>;
 
 type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T>;
 
 /** Manages schedules, which submit tasks at recurring times. */
 export class Schedules {
-  readonly #connection: ReconnectingClient;
-  readonly #layout: Layout;
+  readonly #session: Session;
   readonly #usedIds: UsedIdFinder;
 
-  constructor(connection: ReconnectingClient, layout: Layout) {
-    this.#connection = connection;
-    this.#layout = layout;
-    this.#usedIds = new UsedIdFinder(connection, layout);
+  constructor(session: Session) {
+    this.#session = session;
+    this.#usedIds = new UsedIdFinder(session.connection, session.layout);
   }
 
   /**
@@ -90,44 +84,35 @@ export class Schedules {
   async put(name: string, request: AnyScheduleRequest, given: PutOptions = {}): Promise<PutReport> {
     const { by: author, check, ...options } = takeOptions(given, 'schedules.put()', ['by', 'check']);
     const by = parseAuthor(author);
-    const schedule = await this.#encrypt(await buildSchedule(name, request, this.#codec));
-    return this.#audited(
-      { action: 'schedule.put', call: 'schedules.put()', by: by[0], object: `schedule:${name}`, isChange: isChanged },
-      () =>
-        this.#change(name, options, async (context, before) => {
-          // A repeat after a lost reply finds its own write, and replaces nothing.
-          if (check && (await putSchedule(context, schedule, { before, mode: 'dry' })) !== 'unchanged')
-            check(
-              before &&
-                (await this.#open(
-                  buildReport(before, { library: context.library, now: Date.now(), ticks: 0, fates: new Map() }),
-                )),
-            );
-          return putSchedule({ ...context, by }, schedule, { before });
-        }),
-    );
+    const schedule = await this.#encrypt(await buildSchedule(name, request, this.#session.connection.codec));
+    const put: Change = async (context, before) => {
+      // A repeat after a lost reply finds its own write, and replaces nothing.
+      if (check && (await putSchedule(context, schedule, { before, mode: 'dry' })) !== 'unchanged') {
+        const reporting = { library: context.library, now: Date.now(), ticks: 0, fates: new Map() };
+        check(before && (await this.#open(buildReport(before, reporting))));
+      }
+      return putSchedule({ ...context, by }, schedule, { before });
+    };
+    const call = { ...describeCall('put', name), by: by[0], isChange: isChanged };
+    return audited(this.#session, call, () => this.#change(name, options, put));
   }
 
   /** The name is the scope, so that applying an unchanged schedule changes nothing. */
   async #encrypt(schedule: Schedule): Promise<Schedule> {
-    return { ...schedule, task: await encryptSpec(this.#connection.keyring, schedule.task, schedule.name) };
+    return { ...schedule, task: await encryptSpec(this.#session.connection.keyring, schedule.task, schedule.name) };
   }
 
   /** Lists the names of all schedules, sorted. */
   async names(given?: CallOptions): Promise<readonly string[]> {
-    const options = takeOptions(given, 'schedules.names()');
-    return this.#run(options, (store) => store.names());
+    return this.#run(takeOptions(given, 'schedules.names()'), (store) => store.names());
   }
 
   /** Lists all schedules, sorted by name. */
   async list(given?: CallOptions): Promise<readonly ScheduleReport[]> {
     const options = takeOptions(given, 'schedules.list()');
     const reports = await this.#run(options, async (store, library, scan) => {
-      const found = await store.read(await store.names());
-      return buildReports(
-        found.filter((stored) => stored !== undefined),
-        { library, scan, ticks: 1 },
-      );
+      const found = (await store.read(await store.names())).filter((stored) => stored !== undefined);
+      return buildReports(found, { library, scan, ticks: 1 });
     });
     return Promise.all(reports.map((report) => this.#open(report)));
   }
@@ -135,9 +120,7 @@ export class Schedules {
   /** Returns one schedule. Rejects with `schedule_unknown`. */
   async get(name: string, given?: CallOptions): Promise<ScheduleReport> {
     const options = takeOptions(given, 'schedules.get()');
-    const report = await this.#run(options, async (store, library, scan) =>
-      buildOneReport(await readExisting(store, name), { library, scan, ticks: TICKS_SHOWN }),
-    );
+    const report = await this.#run(options, (store, library, scan) => readReport(store, name, { library, scan }));
     return this.#open(report);
   }
 
@@ -161,9 +144,8 @@ export class Schedules {
   ): Promise<{ readonly taskId: TaskId; readonly joined?: true }> {
     const { id, ...options } = takeOptions(given, 'schedules.run()', ['id']);
     const at = Date.now();
-    const { newTaskId, taskIdOf } = await import('@reeve/sdk-core/submit/task-id');
     const taskId = id === undefined ? newTaskId() : taskIdOf(id);
-    return this.#audited({ action: 'schedule.run', call: 'schedules.run()', object: `schedule:${name}` }, () =>
+    return audited(this.#session, describeCall('run', name), () =>
       this.#run(options, async (store, { buildTickSpec, findOwnProgress, findPeriodStart }) => {
         if (id !== undefined && (await this.#usedIds.find([taskId], options))?.archived.has(taskId)) return { taskId };
         const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
@@ -183,38 +165,30 @@ export class Schedules {
    */
   async backfill(name: string, given: BackfillOptions): Promise<readonly BackfilledTick[]> {
     const backfill = takeOptions(given, 'schedules.backfill()', ['from', 'until', 'parallel', 'rerun', 'mode']);
-    const { from: _, until: __, rerun: ___, parallel, mode, ...options } = backfill;
+    const { from: _, until: __, rerun, parallel, mode, ...options } = backfill;
+    requireChoice(rerun, 'rerun', ['failed', 'all']);
+    requireChoice(mode, 'mode', ['submit', 'dry']);
     let plan: readonly PlannedBackfill[] | undefined;
-    return this.#audited(
-      {
-        action: 'schedule.backfill',
-        call: 'schedules.backfill()',
-        object: `schedule:${name}`,
-        isChange: () => mode !== 'dry',
-      },
-      () =>
-        this.#run(options, async (store, library, scan) => {
-          // A retry after a lost reply keeps the plan, or it would mistake its own tasks for earlier ones.
-          plan ??= await planBackfill(await readExisting(store, name), backfill, {
-            library,
-            scan,
-            usedIds: this.#usedIds,
-          });
-          const ticks = plan;
-          if (mode !== 'dry')
-            await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>
-              buildBackfillTasks(schedule, ticks, { library, parallel }),
-            );
-          return ticks.map(({ report }) => report);
-        }),
-    );
+    const submit: Work<readonly BackfilledTick[]> = async (store, library, scan) => {
+      const lookup = { library, scan, usedIds: this.#usedIds };
+      // A retry after a lost reply keeps the plan, or it would mistake its own tasks for earlier ones.
+      plan ??= await planBackfill(await readExisting(store, name), backfill, lookup);
+      const ticks = plan;
+      if (mode !== 'dry')
+        await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>
+          buildBackfillTasks(schedule, ticks, { library, parallel }),
+        );
+      return ticks.map(({ report }) => report);
+    };
+    const call = { ...describeCall('backfill', name), isChange: () => mode !== 'dry' };
+    return audited(this.#session, call, () => this.#run(options, submit));
   }
 
   /** Pauses a schedule until `resume()`. */
   async pause(name: string, given: CallOptions & { readonly reason?: string } = {}) {
     const { reason, ...options } = takeOptions(given, 'schedules.pause()', ['reason']);
     const since = Date.now();
-    return this.#audited({ action: 'schedule.pause', call: 'schedules.pause()', object: `schedule:${name}` }, () =>
+    return audited(this.#session, describeCall('pause', name), () =>
       this.#edit(name, options, (schedule) => {
         const { afterPause: _, ...rest } = schedule;
         return schedule.paused ? schedule : { ...rest, paused: { since, ...(reason && { reason }) } };
@@ -225,7 +199,8 @@ export class Schedules {
   /** Resumes a schedule. With `missed: 'submit'`, the ticks of the pause are handled by the schedule's `missed` policy. */
   async resume(name: string, given: CallOptions & { readonly missed?: 'submit' | undefined } = {}) {
     const { missed, ...options } = takeOptions(given, 'schedules.resume()', ['missed']);
-    return this.#audited({ action: 'schedule.resume', call: 'schedules.resume()', object: `schedule:${name}` }, () =>
+    requireChoice(missed, 'missed', ['submit']);
+    return audited(this.#session, describeCall('resume', name), () =>
       this.#edit(name, options, ({ paused, ...schedule }) => {
         if (paused === undefined) return schedule;
         return { ...schedule, ...(missed === 'submit' && { afterPause: 'missed' as const }) };
@@ -236,16 +211,15 @@ export class Schedules {
   /** Deletes a schedule. Its tasks keep running, unless `tasks` is `cancel`. Rejects with `schedule_unknown`. */
   async delete(name: string, given: CallOptions & { readonly tasks?: 'cancel' | undefined } = {}): Promise<void> {
     const { tasks, ...options } = takeOptions(given, 'schedules.delete()', ['tasks']);
-    await this.#audited({ action: 'schedule.delete', call: 'schedules.delete()', object: `schedule:${name}` }, () =>
-      this.#run(options, async (store, _, { client, request }) => {
-        let unfinished: readonly TaskId[] = [];
-        const remove = async () => {
+    requireChoice(tasks, 'tasks', ['cancel']);
+    await audited(this.#session, describeCall('delete', name), () =>
+      this.#run(options, async (store, _, { client, layout, request }) => {
+        const unfinished = await retryOnConflict(async () => {
           const stored = await readExisting(store, name);
-          unfinished = stored.ticks?.record.unfinished ?? [];
-          return store.remove(stored);
-        };
-        await requireWritten(retryOnConflict(remove), this.#layout);
-        if (tasks === 'cancel') await new TaskChangesStore(client, this.#layout).cancel(unfinished, request);
+          await requireWritten(store.remove(stored), layout);
+          return stored.ticks?.record.unfinished ?? [];
+        });
+        if (tasks === 'cancel') await new TaskChangesStore(client, layout).cancel(unfinished, request);
       }),
     );
   }
@@ -256,79 +230,55 @@ export class Schedules {
     given: ApplyOptions = {},
   ): Promise<readonly ApplyReport[]> {
     const options = takeOptions(given, 'schedules.apply()', ['by', 'source', 'conflicts', 'prune', 'mode']);
+    requireChoice(options.conflicts, 'conflicts', ['refuse']);
+    requireChoice(options.prune, 'prune', ['others']);
+    requireChoice(options.mode, 'mode', ['dry']);
     const by = parseAuthor(options.by);
-    const wanted = await Promise.all(
-      (await buildSchedules(requests, this.#codec)).map((schedule) => this.#encrypt(schedule)),
-    );
-    return this.#audited(
-      {
-        action: 'schedule.apply',
-        call: 'schedules.apply()',
-        by: by[0],
-        about: { names: wanted.map(({ name }) => name) },
-        isChange: (reports) => options.mode !== 'dry' && reports.some(isChanged),
-      },
-      () =>
-        this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout, by }, wanted, options)),
+    const built = await buildSchedules(requests, this.#session.connection.codec);
+    const wanted = await Promise.all(built.map((schedule) => this.#encrypt(schedule)));
+    const isChange = (reports: readonly ApplyReport[]) => options.mode !== 'dry' && reports.some(isChanged);
+    const facts = { by: by[0], about: { names: wanted.map(({ name }) => name) }, isChange };
+    return audited(this.#session, { action: 'schedule.apply', call: 'schedules.apply()', ...facts }, () =>
+      this.#run(options, (store, library, { layout }) => applyAll({ store, library, layout, by }, wanted, options)),
     );
   }
 
   async #edit(name: string, options: CallOptions, change: (schedule: Schedule) => Schedule): Promise<ScheduleReport> {
-    return this.#change(name, options, async ({ store, library: { encodeSchedule } }, before) => {
+    return this.#change(name, options, async ({ store, layout, library: { encodeSchedule } }, before) => {
       if (before === undefined) throw unknownSchedule(name);
       const wanted = change(before.schedule);
       if (encodeSchedule(wanted).equals(encodeSchedule(before.schedule))) return 'unchanged';
-      await requireWritten(store.write(wanted, before), this.#layout);
+      await requireWritten(store.write(wanted, before), layout);
       return 'changed';
     });
   }
 
   /** Runs a read-modify-write, and repeats it after a concurrent change. */
-  async #change(
-    name: string,
-    options: CallOptions | undefined,
-    change: (context: WriteContext, before: StoredSchedule | undefined) => Promise<PutResult>,
-  ): Promise<PutReport> {
-    const report = await this.#run(options, async (store, library, scan) => {
-      for (let tries = 1; ; tries += 1) {
+  async #change(name: string, options: CallOptions, change: Change): Promise<PutReport> {
+    const report = await this.#run(options, (store, library, scan) =>
+      retryOnConflict(async () => {
         const [before] = await store.read([name]);
-        try {
-          const result = await change({ store, library, layout: this.#layout }, before);
-          const after = await readExisting(store, name);
-          return {
-            ...(await buildOneReport(after, { library, scan, ticks: TICKS_SHOWN })),
-            result,
-          };
-        } catch (error) {
-          if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
-        }
-      }
-    });
+        const result = await change({ store, library, layout: scan.layout }, before);
+        return { ...(await readReport(store, name, { library, scan })), result };
+      }),
+    );
     return this.#open(report);
-  }
-
-  get #codec(): ValueCodec {
-    return getCodec(this.#connection);
   }
 
   /** Returns a report with the payload as it was submitted. */
   async #open<Report extends ScheduleReport>(stored: Report): Promise<Report> {
-    const report = await decryptReport(this.#connection, stored);
-    return { ...report, task: decodeReport(this.#codec, { spec: report.task }).spec };
+    const report = await decryptReport(this.#session.connection, stored);
+    return { ...report, task: decodeReport(this.#session.connection.codec, { spec: report.task }).spec };
   }
 
   #run<T>(options: CallOptions | undefined, work: Work<T>): Promise<T> {
-    return this.#connection.run(async (client: Coordination, request: RequestOptions) => {
+    const { connection, layout } = this.#session;
+    return connection.run(async (client, request) => {
       // Applications without schedules do not load these modules.
       const library = await import('@reeve/schedules');
       const stores = await import('@reeve/task-store/schedules');
-      const scan = { client, layout: this.#layout, request };
-      return work(new stores.ScheduleStore(client, this.#layout, request), library, scan);
+      return work(new stores.ScheduleStore(client, layout, request), library, { client, layout, request });
     }, options);
-  }
-
-  #audited<T>(call: AuditedCall<NoInfer<T>>, change: () => Promise<T>): Promise<T> {
-    return audited({ connection: this.#connection, root: this.#layout.root }, call, change);
   }
 }
 
@@ -347,9 +297,13 @@ async function buildReports(
   return found.map((stored) => buildReport(stored, { library, now, ticks, fates }));
 }
 
-async function buildOneReport(stored: StoredSchedule, reporting: ReportContext): Promise<ScheduleReport> {
-  const [report] = await buildReports([stored], reporting);
+async function readReport(store: ScheduleStore, name: string, context: Omit<ReportContext, 'ticks'>) {
+  const [report] = await buildReports([await readExisting(store, name)], { ...context, ticks: TICKS_SHOWN });
   return report as ScheduleReport;
+}
+
+function describeCall(verb: 'put' | 'run' | 'backfill' | 'pause' | 'resume' | 'delete', name: string) {
+  return { action: `schedule.${verb}`, call: `schedules.${verb}()`, object: `schedule:${name}` } as const;
 }
 
 function parseAuthor(by: PutOptions['by'] = toAuthor(undefined)): readonly string[] {

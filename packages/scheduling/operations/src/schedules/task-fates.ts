@@ -1,7 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import type { TaskState } from '@reeve/sdk-core/results/task-filter';
 import { MembershipReader } from '@reeve/sdk-core/waiting/membership-reader';
-import { addRetries } from '@reeve/sdk-core/waiting/task-records';
+import { addRetries, readSpecs } from '@reeve/sdk-core/waiting/task-records';
 import { type Running, type ScanOptions, scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
 import { TaskStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
@@ -44,14 +44,13 @@ async function readUnfinishedFates(
   scan: ScanOptions,
   { unfinished, running }: { readonly unfinished: readonly TaskId[]; readonly running: Running },
 ): Promise<readonly TaskFate[]> {
-  const specs = await new TaskStore(client, scan.layout).readSpecOutlines(unfinished, scan.request);
+  const specs = await readSpecs(client, scan, unfinished);
   const fates: TaskFate[] = [];
   const waiting: Waiting[] = [];
-  for (const [at, taskId] of unfinished.entries()) {
-    const spec = specs[at];
-    const workerId = running.get(taskId);
+  for (const taskId of unfinished) {
+    const [spec, workerId] = [specs.get(taskId), running.get(taskId)];
     if (workerId !== undefined) fates.push({ taskId, state: 'running', workerId });
-    else if (spec?.kind === 'found') waiting.push({ taskId, spec: spec.value });
+    else if (spec !== undefined) waiting.push({ taskId, spec });
   }
   if (waiting.length === 0) return fates;
   const members = new MembershipReader(client, scan.layout, scan.request);
@@ -61,9 +60,7 @@ async function readUnfinishedFates(
     addRetries(client, scan, waiting),
   ]);
   const reasons = await reasonOfEach(client, scan, { waiting: tasks, workers, running, primary });
-  const messages = reasons.map(({ message }) => message);
-  return [
-    ...fates,
-    ...waiting.map(({ taskId }, at) => ({ taskId, state: 'waiting' as const, message: messages[at] ?? '' })),
-  ];
+  for (const [at, { taskId }] of waiting.entries())
+    fates.push({ taskId, state: 'waiting', message: reasons[at]?.message ?? '' });
+  return fates;
 }

@@ -2,10 +2,9 @@ import { hostname } from 'node:os';
 import { inNamespace } from '@reeve/access';
 import { codeOf } from '@reeve/base';
 import type { AuditWriter } from '@reeve/task-store/audit';
-import { Layout } from '@reeve/tasks';
 import type { AuditEvent } from '@reeve/tasks/audit';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { getSession } from '../connection/session-access.ts';
+import { getSession, type Session } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 
 /** Nothing was attempted. */
@@ -22,10 +21,8 @@ export interface AuditedCall<Result> extends Pick<AuditEvent, 'action' | 'object
   readonly isChange?: (result: Result) => boolean;
 }
 
-interface Target {
-  readonly connection: ReconnectingClient;
-  readonly root: string;
-  /** Whether the connection may belong to another namespace than `root`. */
+interface Target extends Session {
+  /** Whether the connection may belong to another namespace than `layout`. */
   readonly mayBeForeign?: boolean;
 }
 
@@ -83,22 +80,16 @@ export function toAuthor(by: unknown): string {
   return typeof by === 'string' ? by : `sdk@${hostname()}`;
 }
 
-function openWriter({ connection, root, mayBeForeign = false }: Target): Promise<AuditWriter> | undefined {
-  const writers = writersByConnection.get(connection);
-  if (writers === undefined) return undefined;
-  // Most applications never load it.
-  const writer =
-    writers.get(root) ??
-    import('@reeve/task-store/audit').then(
-      ({ AuditWriter }) =>
-        new AuditWriter({
-          withClient: (work) =>
-            connection.run(async (client, request) =>
-              work(mayBeForeign ? await inNamespace(client, root, request) : client),
-            ),
-          layout: new Layout(root),
-        }),
-    );
-  writers.set(root, writer);
-  return writer;
+function openWriter({ connection, layout, mayBeForeign = false }: Target): Promise<AuditWriter> | undefined {
+  return writersByConnection.get(connection)?.getOrInsertComputed(layout.root, async () => {
+    // Most applications never load it.
+    const { AuditWriter } = await import('@reeve/task-store/audit');
+    return new AuditWriter({
+      withClient: (work) =>
+        connection.run(async (client, request) =>
+          work(mayBeForeign ? await inNamespace(client, layout.root, request) : client),
+        ),
+      layout,
+    });
+  });
 }

@@ -1,7 +1,8 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type FamilyTask, openFamily, type PageWriter, readFamilyTask, writePages } from '@reeve/task-store';
 import type { FamilyEntry, FamilyRecord, RecordPage, TaskId } from '@reeve/tasks';
-import type { FamilySession } from '../families/family-session.ts';
+import { untilAborted } from '../connection/call.ts';
+import type { Session } from '../connection/session-access.ts';
 import { unknownTaskError } from '../results/task-result.ts';
 
 interface Attempt {
@@ -15,12 +16,12 @@ export class AttemptRecord {
   /** As the attempt has found it. A workflow adds its own entries. */
   readonly record: FamilyRecord;
   readonly parent: FamilyTask;
-  readonly #session: FamilySession;
+  readonly #session: Session;
   readonly #writer: PageWriter;
   readonly #signal: AbortSignal;
 
   private constructor(
-    session: FamilySession,
+    session: Session,
     opened: { parent: FamilyTask; record: FamilyRecord; writer: PageWriter },
     signal: AbortSignal,
   ) {
@@ -32,7 +33,7 @@ export class AttemptRecord {
   }
 
   /** Creates the record if there is none. @throws ReeveError */
-  static async open(session: FamilySession, { taskId, signal }: Attempt): Promise<AttemptRecord> {
+  static async open(session: Session, { taskId, signal }: Attempt): Promise<AttemptRecord> {
     const { layout } = session;
     const open = async (client: Coordination, request: RequestOptions) => {
       // This worker's server may not have seen the last writes of the previous attempt.
@@ -43,7 +44,7 @@ export class AttemptRecord {
       if (parent === undefined) throw unknownTaskError(taskId);
       return { parent, ...(await openFamily({ client, layout }, parent, request)) };
     };
-    const opened = await session.connection.run(open, { signal, timeoutMs: Number.POSITIVE_INFINITY });
+    const opened = await session.connection.run(open, untilAborted(signal));
     return new AttemptRecord(session, opened, signal);
   }
 
@@ -55,7 +56,7 @@ export class AttemptRecord {
   async write(pages: readonly RecordPage[]): Promise<void> {
     if (pages.length === 0) return;
     const { connection, layout } = this.#session;
-    const options = { signal: this.#signal, timeoutMs: Number.POSITIVE_INFINITY };
-    await connection.run((client, request) => writePages({ client, layout }, pages, request), options);
+    const limits = untilAborted(this.#signal);
+    await connection.run((client, request) => writePages({ client, layout }, pages, request), limits);
   }
 }

@@ -1,8 +1,8 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
+import { type Coordination, type RequestOptions, readMany } from '@reeve/client';
 import { type Layout, type NewTask, offers, type TaskSpec, toRequirements, type WorkerRecord } from '@reeve/tasks';
-import { bulkRead, toChildNames } from '../connection/bulk-read.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { decodeWorkerAnnouncement } from '../watch/worker-change.ts';
+import { decodeWorkerAnnouncement } from '../waiting/membership-reader.ts';
+import { listFolders } from '../waiting/task-scan.ts';
 
 /** How long the list of workers is used. */
 const LIST_AGE_MS_MAX = 1_000;
@@ -36,7 +36,7 @@ export class ChildPins {
   #list(): Promise<readonly WorkerRecord[]> {
     if (this.#listing !== undefined && performance.now() < this.#expiresAt) return this.#listing;
     this.#expiresAt = Number.POSITIVE_INFINITY;
-    this.#listing = this.#connection.run((client, request) => this.#read(client, request), {});
+    this.#listing = this.#connection.run((client, request) => this.#read(client, request));
     this.#listing.then(
       () => {
         this.#expiresAt = performance.now() + LIST_AGE_MS_MAX;
@@ -54,11 +54,10 @@ export class ChildPins {
       this.#records = new Map();
       this.#clearedAt = performance.now();
     }
-    const [folder] = await client.multiRead([{ op: 'getChildren', path: layout.workers }], request);
-    const workerIds = toChildNames(folder);
+    const [workerIds = []] = await listFolders(client, [layout.workers], request);
     const unread = workerIds.filter((workerId) => !this.#records.has(workerId));
     const parts = unread.map((workerId) => ({ op: 'getData', path: layout.worker(workerId) }) as const);
-    const results = await bulkRead(client, { parts, perRequest: RECORDS_PER_READ, request });
+    const results = await readMany(client, parts, { ...request, partsMax: RECORDS_PER_READ });
     for (const [at, result] of results.entries()) {
       const record = 'data' in result ? decodeWorkerAnnouncement(result.data).record : undefined;
       if (record !== undefined) this.#records.set(unread[at] as string, record);

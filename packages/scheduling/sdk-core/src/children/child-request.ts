@@ -93,6 +93,8 @@ export type ChildRequest =
       readonly canceller?: 'parent';
     };
 
+export type ChildRequestOf<Verb extends ChildRequest['do']> = Extract<ChildRequest, { readonly do: Verb }>;
+
 /** Traces of a durable task's earlier attempts, on the coordinators' clock. */
 export interface ChildActivity {
   /** When the last of the children was submitted whose key is not known yet. */

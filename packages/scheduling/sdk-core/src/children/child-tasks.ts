@@ -1,38 +1,31 @@
-import { messageOf, unreachable } from '@reeve/base';
+import { GroupCommit, messageOf, unreachable } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import type { ClientTls, Coordination } from '@reeve/client';
 import { parseRunKey, toRunKey } from '@reeve/run-log';
 import {
   type BlobWaits,
   existAll,
-  findStraggler,
+  type Join,
+  JoinStore,
   type LeftWork,
-  planStop,
   readFamilyTask,
-  readLeftWork,
   withPredecessorsOf,
 } from '@reeve/task-store';
+import { childId, type Parent } from '@reeve/task-store/child-id';
 import {
-  type AttemptHolder,
   type ChildLink,
-  type FamilyEntry,
   type FamilyRecord,
   isWorkflow,
   Layout,
-  type RecordPage,
-  type ScheduleTick,
-  type Shard,
   type TaskError,
   type TaskId,
   type TaskStatus,
-  type TraceContext,
   withOpenUndo,
 } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { NodeKeyring } from '../encryption/node-cipher.ts';
 import { Emitter } from '../events/emitter.ts';
-import { shareScan } from '../families/family-session.ts';
-import { toErrorWithSkippedUndos } from '../families/skipped-undos.ts';
+import { nameSkippedUndos } from '../families/skipped-undos.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
 import type { Wait } from '../results/pending-waits.ts';
@@ -40,38 +33,38 @@ import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts'
 import type { TaskReport } from '../results/task-handle.ts';
 import { quoteValue } from '../submit/argument-checks.ts';
 import { requireTrimmedNames } from '../submit/request-names.ts';
-import { Submitter, waitForRoom } from '../submit/submitter.ts';
+import { Submitter } from '../submit/submitter.ts';
 import { taskIdOf } from '../submit/task-id.ts';
-import { buildSpec, type TaskRequest } from '../submit/task-request.ts';
+import type { TaskRequest } from '../submit/task-request.ts';
 import { LargeValues } from '../values/large-values.ts';
-import { MembershipReader } from '../waiting/membership-reader.ts';
 import { withWorkflowVersion } from '../workflows/workflow-version.ts';
 import { AttemptRecord } from './attempt-record.ts';
-import { selectHosts } from './broadcast-hosts.ts';
 import { ChildGrants } from './child-grants.ts';
-import { childId, listEarlierChildIds, type Parent } from './child-id.ts';
 import type {
-  BroadcastHosts,
   ChildAnswer,
-  ChildMark,
   ChildPlacement,
   ChildRequest,
+  ChildRequestOf,
   StepPlacement,
   StepTask,
 } from './child-request.ts';
-import { needsRepair, resumeDueChild } from './due-child.ts';
+import { listBroadcastHosts, listStopping, readActivity, readWaits, readWork, readWorkToUndo } from './family-reads.ts';
 import { FamilySizes, TASK_OVERHEAD_BYTES } from './family-sizes.ts';
-import { JoinRecorder } from './join-recorder.ts';
-import type { InheritedOptions } from './parent-options.ts';
 import { PlainParent } from './plain-parent.ts';
-import { readActivity } from './read-activity.ts';
-import { readWaits } from './read-waits.ts';
-import { resumeChild } from './resume-child.ts';
+import { needsRepair, resumeChild, resumeDueChild } from './resume-child.ts';
 import { SharedLimits } from './shared-limits.ts';
+import {
+  listEarlierChildIds,
+  type RequestingParent,
+  type Submission,
+  submitChild,
+  waitForRoom,
+} from './submit-child.ts';
 import { SubmitFence } from './submit-fence.ts';
 import { SubmitWindow } from './submit-window.ts';
 
-export { childId } from './child-id.ts';
+export { childId } from '@reeve/task-store/child-id';
+export type { RequestingParent } from './submit-child.ts';
 export type { LeftWork, StepPlacement, StepTask };
 
 /** The timeout of requests other than waits. */
@@ -91,41 +84,7 @@ export interface ChildTasksOptions {
   readonly blobWaits?: BlobWaits;
 }
 
-/** The attempt that makes a request. */
-export interface RequestingParent extends Parent, InheritedOptions {
-  /** Default: 1. */
-  readonly attempt?: number;
-  /** Whether its task has a parent. */
-  readonly isChild?: boolean | undefined;
-  /** With it, a child that is recorded is created or resumed only while the attempt has its assignment. */
-  readonly holder?: AttemptHolder;
-  /** The children of a restarted parent do not repeat those of its earlier runs. */
-  readonly restarts?: number | undefined;
-  /** Aborted if a timeout or an abort ends the attempt. */
-  readonly interrupted?: AbortSignal;
-}
-
-type WaitRequest = Extract<ChildRequest, { readonly do: 'finished' }>;
-
 const ABORTED: ChildAnswer = { kind: 'failed', facts: { code: 'aborted' }, message: 'The operation was aborted.' };
-
-interface Submission {
-  readonly do: 'submit' | 'submit_step';
-  readonly task: TaskRequest;
-  readonly mark?: ChildMark | undefined;
-  readonly childKey?: string | undefined;
-  readonly trace?: TraceContext | undefined;
-  readonly schedule?: ScheduleTick;
-  readonly shard?: Shard;
-  readonly attached?: boolean | undefined;
-  readonly cleanUp?: true;
-  readonly entries?: readonly FamilyEntry[];
-  readonly ignoresQuota?: boolean | undefined;
-  readonly isUnwanted?: () => boolean;
-  readonly page?: RecordPage | undefined;
-  /** The earlier tasks of a durable parent's child that starts over. */
-  readonly replaces?: readonly TaskId[] | undefined;
-}
 
 /** Submits and tracks child tasks for handlers, using the worker's session. */
 export class ChildTasks {
@@ -135,7 +94,8 @@ export class ChildTasks {
   readonly #emitter: Emitter;
   readonly #handles: HandleContext;
   readonly #sizes: FamilySizes;
-  readonly #joins: JoinRecorder;
+  /** Records one batch of joins at a time, so that concurrent submits cannot overrun the limit on markers. */
+  readonly #joins: GroupCommit<Join, void>;
   readonly #limits: SharedLimits;
   /** By the abort signal of each attempt. */
   readonly #windows = new WeakMap<AbortSignal, SubmitWindow>();
@@ -152,7 +112,9 @@ export class ChildTasks {
     this.#submitter = new Submitter(this.#connection, layout, () => undefined);
     this.#emitter = new Emitter(this.#connection, layout);
     this.#sizes = new FamilySizes(this.#connection, root);
-    this.#joins = new JoinRecorder(this.#connection, layout);
+    this.#joins = new GroupCommit((joins) =>
+      this.#connection.run((client, request) => new JoinStore(client, layout).record(joins, request)),
+    );
     this.#limits = new SharedLimits(this.#connection, layout);
     this.#handles = {
       connection: this.#connection,
@@ -176,11 +138,7 @@ export class ChildTasks {
 
   /** Adds the undos that a task skips, also those of its descendants, to the error that ends it without its handler. */
   nameSkippedUndos(taskId: TaskId, error: TaskError, signal: AbortSignal): Promise<TaskError> {
-    const { layout } = this.#handles;
-    return this.#connection.run(
-      (client, request) => toErrorWithSkippedUndos({ client, layout }, { taskId, error }, request),
-      { signal },
-    );
+    return nameSkippedUndos(this.#handles, { taskId, error }, { signal });
   }
 
   /** Aborts all waits. Does not close the client. */
@@ -201,7 +159,7 @@ export class ChildTasks {
       case 'is_blocking':
         return this.#limits.isBlocking(parent.taskId, request.taskId);
       case 'list_hosts':
-        return this.#listHosts(request.task);
+        return listBroadcastHosts(this.#handles, request.task);
       case 'finished': {
         const child = new SubmittedTask(request.taskId, { ...this.#handles, caller: () => parent.taskId }, request.how);
         return SubmittedTask.awaitStatus(child, { signal }).then((status) => this.#withResult(parent, status, signal));
@@ -213,11 +171,9 @@ export class ChildTasks {
       case 'read_step':
         return this.#readStep(parent, request.taskId, signal);
       case 'read_work':
-        return request.isForUndo
-          ? this.#readWorkToUndo(request.taskId, signal)
-          : this.#readWork(request.taskId, signal);
+        return (request.isForUndo ? readWorkToUndo : readWork)(this.#handles, request.taskId, signal);
       case 'list_stopping':
-        return this.#listStopping(request.taskId);
+        return listStopping(this.#handles, request.taskId);
       case 'read_activity':
         return readActivity(this.#handles, { ...request, taskId: parent.taskId, attempt: parent.attempt ?? 1, signal });
       case 'find_rewound_run':
@@ -256,10 +212,7 @@ export class ChildTasks {
 
   async #readStep(parent: Parent, taskId: TaskId, signal: AbortSignal): Promise<StepTask | undefined> {
     const { layout } = this.#handles;
-    const task = await this.#connection.run(
-      (client, request) => readFamilyTask({ client, layout }, taskId, request),
-      {},
-    );
+    const task = await this.#connection.run((client, request) => readFamilyTask({ client, layout }, taskId, request));
     if (task === undefined) return undefined;
     const { kind, run, spec } = task;
     const status = task.status && (await this.#withResult(parent, task.status, signal));
@@ -271,7 +224,7 @@ export class ChildTasks {
 
   async #resumeStep(
     { holder, ...asking }: RequestingParent,
-    { taskId, taskRun, task, entries }: Extract<ChildRequest, { readonly do: 'resume_step' }>,
+    { taskId, taskRun, task, entries }: ChildRequestOf<'resume_step'>,
     signal: AbortSignal,
   ): Promise<void> {
     const record = await this.#openRecord(asking, signal);
@@ -280,34 +233,8 @@ export class ChildTasks {
     await record.write(pages);
   }
 
-  #readWork(taskId: TaskId, signal: AbortSignal): Promise<LeftWork> {
-    const { layout } = this.#handles;
-    const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
-    return this.#connection.run((client, request) => readLeftWork({ client, layout }, taskId, request), limits);
-  }
-
-  async #readWorkToUndo(taskId: TaskId, signal: AbortSignal): Promise<LeftWork> {
-    const toTarget = shareScan(this.#handles);
-    const limits = { signal, timeoutMs: Number.POSITIVE_INFINITY };
-    const straggler = await this.#connection.run(
-      (client, request) => findStraggler(toTarget(client), taskId, request),
-      limits,
-    );
-    return { ...(await this.#readWork(taskId, signal)), straggler };
-  }
-
   async #addOpenUndo(taskId: TaskId, status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
-    return (await this.#readWork(taskId, signal)).hasOpenUndo ? withOpenUndo(status) : status;
-  }
-
-  #listStopping(taskId: TaskId): Promise<readonly TaskId[]> {
-    const toTarget = shareScan(this.#handles);
-    return this.#connection.run(async (client, request) => {
-      const task = await readFamilyTask(toTarget(client), taskId, request);
-      if (task?.finishedZxid === undefined || task.kind === 'plain') return [];
-      const stop = { run: task.run, finishedZxid: task.finishedZxid, cancellation: {} };
-      return (await planStop(toTarget(client), { parent: task, stop }, request)).unfinished;
-    }, {});
+    return (await readWork(this.#handles, taskId, signal)).hasOpenUndo ? withOpenUndo(status) : status;
   }
 
   /** Includes a large result, because a handler cannot download one. */
@@ -323,19 +250,6 @@ export class ChildTasks {
   /** Outlasts an outage of the store, which the parent would mistake for a failure of its child. */
   #withResult({ taskId: waiter }: Parent, status: TaskStatus, signal: AbortSignal): Promise<TaskStatus> {
     return this.#values.loadResult(status, { signal, timeoutMs: Number.POSITIVE_INFINITY, isCached: true, waiter });
-  }
-
-  async #listHosts(task: TaskRequest): Promise<BroadcastHosts> {
-    const { layout } = this.#handles;
-    const workers = await this.#connection.run(async (client, request) => {
-      // This worker's server may not have seen a worker that registered before the submit.
-      await client.sync(layout.root, request);
-      return new MembershipReader(client, layout, request).workers();
-    }, {});
-    return selectHosts(
-      workers.flatMap(({ record }) => record ?? []),
-      buildSpec(task, Date.now()),
-    );
   }
 
   #handle(taskId: TaskId): SubmittedTask {
@@ -370,9 +284,8 @@ export class ChildTasks {
     const record = attached === undefined ? undefined : (await this.#openRecord(parent, signal)).record;
     if (taskIds.some((taskId) => record?.listLinksTo(taskId).length)) return true;
     const paths = taskIds.map((taskId) => this.#handles.layout.task(taskId));
-    return (await this.#connection.run((client, request) => existAll(client, paths, request), { signal })).includes(
-      true,
-    );
+    const exists = await this.#connection.run((client, request) => existAll(client, paths, request), { signal });
+    return exists.includes(true);
   }
 
   #enqueue(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildAnswer> {
@@ -399,27 +312,19 @@ export class ChildTasks {
   async #submitLinked(asking: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildPlacement> {
     const { do: verb, mark, entries = [], isUnwanted } = submission;
     const record = await this.#openRecord(asking, signal);
-    const rewoundRun = record.record.findRewoundRun(mark && 'key' in mark ? mark.key : (submission.childKey ?? ''));
+    const key = mark && 'key' in mark ? mark.key : submission.childKey;
+    const rewoundRun = record.record.findRewoundRun(key ?? '');
     const parent = rewoundRun === undefined ? asking : { ...asking, run: rewoundRun };
     const taskId = mark === undefined ? taskIdOf(submission.task.id as string) : childId(parent, mark);
-    const own: ChildLink = {
-      kind: 'child',
-      key: mark && 'key' in mark ? mark.key : (submission.childKey ?? taskId),
-      taskId,
-      run: parent.run,
-    };
+    const own: ChildLink = { kind: 'child', key: key ?? taskId, taskId, run: parent.run };
     const links = verb === 'submit' ? record.record.listLinksTo(taskId) : [];
     // A retry has undone or repeats this child, so the outcome of the earlier task must not pass for a new one.
-    if (parseRunKey(own.key).generation > 0 && links.some(({ key }) => key !== own.key)) throw usedIdError(own);
+    if (parseRunKey(own.key).generation > 0 && links.some((link) => link.key !== own.key)) throw usedIdError(own);
     const due = verb === 'submit' ? record.record.findDue(taskId) : undefined;
-    if (due !== undefined)
-      await resumeDueChild(this.#handles, {
-        due,
-        task: submission.task,
-        parent: record.parent,
-        holder: asking.holder,
-        signal,
-      });
+    if (due !== undefined) {
+      const attempt = { parent: record.parent, holder: asking.holder, signal };
+      await resumeDueChild(this.#handles, { ...attempt, due, task: submission.task });
+    }
     if (links.length > 0) return { ...(await this.#submit(parent, submission, signal)), isReplayed: true };
     // A clean-up runs again in each run that needs it, and may create a new id.
     const [earlier] = mark === undefined && submission.attached ? record.record.listTasks(own.key) : [];
@@ -434,7 +339,7 @@ export class ChildTasks {
     ).catch(async (error) => {
       if (!isUnwanted?.()) throw error;
       // An unanswered write may have been applied, even through another server. Its workflow must then stop the task.
-      await this.#connection.run((client, request) => client.sync(this.#handles.layout.root, request), {});
+      await this.#connection.run((client, request) => client.sync(this.#handles.layout.root, request));
       if ((await this.#readStep(parent, taskId, signal)) === undefined) throw error;
       return { taskId, how: 'found' } as const;
     });
@@ -457,53 +362,15 @@ export class ChildTasks {
   }
 
   /** @throws ReeveError `invalid_task`, synchronously */
-  #submit(
-    parent: RequestingParent,
-    {
-      do: verb,
-      task,
-      mark,
-      trace,
-      schedule,
-      attached,
-      cleanUp,
-      ignoresQuota,
-      shard,
-      isUnwanted,
-      page,
-      replaces,
-    }: Submission,
-    signal: AbortSignal,
-  ): Promise<ChildPlacement> {
-    const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
-    const onRefused = () => this.#sizes.requireFit(signal);
-    const plan = {
-      parent: parent.taskId,
-      inherited: parent,
-      signal,
-      // A late write could outlive the cancellation of its run, and then run beside the children of a retry. Other
-      // children outlive their parent, unless a timeout or an abort has rejected their submit.
-      abandoned: attached || cleanUp ? signal : parent.interrupted,
-      onRefused,
-      claim: this.#findClaim(parent, signal),
-      isUnwanted,
-      child,
-      childKey: verb === 'submit' && mark && 'key' in mark ? mark.key : undefined,
-      replaces:
-        replaces ?? (mark && parent.run > 0 && !parent.restarts ? listEarlierChildIds(parent, mark) : undefined),
-      trace,
-      schedule,
-      attached,
-      cleanUp,
-      ignoresQuota,
-      shard,
-      page,
-    };
-    return this.#submitter.submitChild(task, plan).then(([placed]) => {
+  #submit(parent: RequestingParent, submission: Submission, signal: AbortSignal): Promise<ChildPlacement> {
+    const context = { parent, signal, claim: this.#findClaim(parent, signal), sizes: this.#sizes };
+    return submitChild(this.#submitter, submission, context).then(([placed]) => {
       const placement = placed as ChildPlacement;
       this.#sizes.noteProgress(signal);
       if (placement.how !== 'joined') return placement;
-      return this.#joins.record({ taskId: placement.taskId, joiner: parent.taskId }).then(() => placement);
+      // A refusal must not fail a submit that has joined. The joined task then has only its own retention.
+      const keep = () => placement;
+      return this.#joins.add([{ taskId: placement.taskId, joiner: parent.taskId }]).then(keep, keep);
     });
   }
 
@@ -519,7 +386,8 @@ export class ChildTasks {
   }
 
   /** Like `SubmittedTask.finished`, with less memory per wait: a parent may wait for many thousands of children. */
-  #wait(parent: Parent, { taskId, how, followsSubmit }: WaitRequest, signal: AbortSignal): Promise<ChildAnswer> {
+  #wait(parent: Parent, request: ChildRequestOf<'finished'>, signal: AbortSignal): Promise<ChildAnswer> {
+    const { taskId, how, followsSubmit } = request;
     if (signal.aborted) return Promise.resolve(ABORTED);
     const { finalStatuses } = this.#handles;
     return new Promise((resolve) => {
@@ -580,16 +448,12 @@ function toFailed(error: unknown): ChildAnswer {
 
 /** For a child whose id derives from its key or position. */
 function toFailedChild(error: unknown): ChildAnswer {
-  return toFailed(isTaken(error) ? outOfOrder(error) : error);
+  return toFailed(error instanceof ReeveError && error.code === 'task_exists' ? outOfOrder(error) : error);
 }
 
 /** Makes clear that it is the worker, not the submitter, that lacks a role. */
 function messageFor({ facts, message }: ReeveError): string {
   return facts.reason === 'no_auth' ? `The worker is not authorized to do this for the task: ${message}` : message;
-}
-
-function isTaken(error: unknown): error is ReeveError {
-  return error instanceof ReeveError && error.code === 'task_exists';
 }
 
 function secondIdError({ key, taskId }: ChildLink, earlier: TaskId): ReeveError {

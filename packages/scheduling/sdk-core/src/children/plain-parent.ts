@@ -1,22 +1,23 @@
 import { markPlainParent, readFamilyOutlines } from '@reeve/task-store';
+import type { Parent } from '@reeve/task-store/child-id';
 import type { AttemptHolder } from '@reeve/tasks';
-import type { FamilySession } from '../families/family-session.ts';
-import type { Parent } from './child-id.ts';
+import { untilAborted } from '../connection/call.ts';
+import type { Session } from '../connection/session-access.ts';
 import type { ChildMark, ChildPlacement } from './child-request.ts';
-import { resumePlainChild } from './due-child.ts';
+import { resumePlainChild } from './resume-child.ts';
 
 type Submit = (childRun: number) => Promise<ChildPlacement>;
 
 /** Gives one attempt of a plain handler the children of its earlier runs. */
 export class PlainParent {
-  readonly #session: FamilySession;
+  readonly #session: Session;
   readonly #parent: Parent & { readonly holder?: AttemptHolder };
   readonly #signal: AbortSignal;
   #stored: ReturnType<typeof readFamilyOutlines> | undefined;
   #marking: Promise<void> | undefined;
 
   /** @param signal is aborted when the attempt ends */
-  constructor(session: FamilySession, parent: Parent & { readonly holder?: AttemptHolder }, signal: AbortSignal) {
+  constructor(session: Session, parent: Parent & { readonly holder?: AttemptHolder }, signal: AbortSignal) {
     this.#session = session;
     this.#parent = parent;
     this.#signal = signal;
@@ -35,14 +36,11 @@ export class PlainParent {
     const { connection, layout } = this.#session;
     const { taskId, run, holder } = this.#parent;
     const signal = this.#signal;
-    this.#stored ??= connection.run(
-      async (client, request) => {
-        // This worker's server may not have seen the retry.
-        await client.sync(layout.root, request);
-        return readFamilyOutlines({ client, layout }, [taskId], request);
-      },
-      { signal, timeoutMs: Number.POSITIVE_INFINITY },
-    );
+    this.#stored ??= connection.run(async (client, request) => {
+      // This worker's server may not have seen the retry.
+      await client.sync(layout.root, request);
+      return readFamilyOutlines({ client, layout }, [taskId], request);
+    }, untilAborted(signal));
     const [parent] = await this.#stored;
     if (parent?.kind !== 'plain' || parent.retried?.childRun === undefined) return submit(run);
     const placed = await submit(parent.retried.childRun);
@@ -52,10 +50,10 @@ export class PlainParent {
 
   #mark(): Promise<void> {
     const { connection, layout } = this.#session;
-    this.#marking ??= connection.run((client) => markPlainParent({ client, layout }, this.#parent.taskId), {
-      signal: this.#signal,
-      timeoutMs: Number.POSITIVE_INFINITY,
-    });
+    this.#marking ??= connection.run(
+      (client) => markPlainParent({ client, layout }, this.#parent.taskId),
+      untilAborted(this.#signal),
+    );
     return this.#marking;
   }
 }

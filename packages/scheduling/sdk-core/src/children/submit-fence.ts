@@ -2,6 +2,7 @@ import { onAbort } from '@reeve/base/signals';
 import { ClientError } from '@reeve/client';
 import { type AttemptHolder, type Layout, listAssignmentPaths, type TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
+import { attemptEndedError } from '../results/task-result.ts';
 
 /**
  * Makes the submits of one attempt conditional on its assignment. A submit that was under way during a forced cancellation
@@ -29,7 +30,7 @@ export class SubmitFence {
       }
     }
     if (!this.#signal.aborted) await new Promise<void>((resolve) => onAbort(this.#signal, resolve));
-    throw new ReeveError({ code: 'aborted' }, 'The attempt of the parent has ended.');
+    throw attemptEndedError();
   }
 }
 

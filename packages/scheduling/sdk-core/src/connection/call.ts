@@ -13,6 +13,11 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+/** The options of a request that lasts as long as the attempt with this signal. */
+export function untilAborted(signal: AbortSignal): CallOptions {
+  return { signal, timeoutMs: Number.POSITIVE_INFINITY };
+}
+
 /** The last failure of an operation, for its timeout message. */
 export interface Obstacle {
   readonly what: string;

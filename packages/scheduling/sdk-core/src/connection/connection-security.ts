@@ -3,7 +3,7 @@ import { copyArgument, decodePem, decodeText, messageOf } from '@reeve/base';
 import type { AuthInfo, ClientTls } from '@reeve/client';
 import { followTlsFiles } from '@reeve/client/tls';
 import { requireKnownOptions } from '../options/known-options.ts';
-import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
 
 /** The credentials and TLS options that an application has set. */
 export interface SecurityOptions {
@@ -25,7 +25,9 @@ export function resolveSecurity(
   env: Environment = process.env,
 ): { readonly auth: readonly AuthInfo[]; readonly tls: ClientTls | undefined } {
   if (!Array.isArray(options.auth ?? []))
-    throw invalid('auth must be an array.', "Use [{ scheme: 'digest', auth: Buffer.from('user:password') }].");
+    throw invalidArgument('auth must be an array.', {
+      advice: "Use [{ scheme: 'digest', auth: Buffer.from('user:password') }].",
+    });
   requireKnownOptions(options.tls ?? {}, { of: '"tls"', known: ['ca', 'cert', 'key', 'passphrase', 'servername'] });
   return {
     auth: copyArgument(options.auth) ?? parseAuth(env.REEVE_AUTH ?? ''),
@@ -41,10 +43,9 @@ function parseAuth(text: string): readonly AuthInfo[] {
     const colon = entry.indexOf(':');
     if (colon > 0) return { scheme: entry.slice(0, colon), auth: Buffer.from(entry.slice(colon + 1)) };
     // The entry may be a password, so the message does not quote it.
-    throw invalid(
-      'REEVE_AUTH has an entry without a scheme.',
-      'Use digest:user:password, sasl:user:password or @FILE.',
-    );
+    throw invalidArgument('REEVE_AUTH has an entry without a scheme.', {
+      advice: 'Use digest:user:password, sasl:user:password or @FILE.',
+    });
   });
 }
 
@@ -56,7 +57,7 @@ function readTls(env: Environment): ClientTls | undefined {
   const { REEVE_TLS, REEVE_TLS_CA: ca, REEVE_TLS_CERT: cert, REEVE_TLS_KEY: key, REEVE_TLS_SERVERNAME: name } = env;
   if (Boolean(cert) !== Boolean(key)) {
     const [present, missing] = cert ? ['REEVE_TLS_CERT', 'REEVE_TLS_KEY'] : ['REEVE_TLS_KEY', 'REEVE_TLS_CERT'];
-    throw invalid(`${present} is set without ${missing}.`, 'Set both variables, or neither.');
+    throw invalidArgument(`${present} is set without ${missing}.`, { advice: 'Set both variables, or neither.' });
   }
   if (REEVE_TLS !== '1' && !(ca || cert || name)) return undefined;
   const paths = { ca, cert, key, servername: name };
@@ -66,7 +67,9 @@ function readTls(env: Environment): ClientTls | undefined {
 function readPem(variable: string, file: string): string {
   if (!file.includes('-----BEGIN')) return readFile(variable, file, decodePem);
   // The value may be a private key, so the message does not quote it.
-  throw invalid(`${variable} contains PEM text instead of a file path.`, 'Pass PEM text with the `tls` option.');
+  throw invalidArgument(`${variable} contains PEM text instead of a file path.`, {
+    advice: 'Pass PEM text with the `tls` option.',
+  });
 }
 
 function readFile(variable: string, source: string, decode: typeof decodeText): string {
@@ -74,10 +77,6 @@ function readFile(variable: string, source: string, decode: typeof decodeText): 
     return decode(readFileSync(source), { source });
   } catch (error) {
     const message = `Cannot read the file in ${variable}: ${messageOf(error).slice(0, 200)}`;
-    throw invalid(message, `Correct the path, or unset ${variable}.`);
+    throw invalidArgument(message, { advice: `Correct the path, or unset ${variable}.` });
   }
-}
-
-function invalid(message: string, advice: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument', advice }, message);
 }

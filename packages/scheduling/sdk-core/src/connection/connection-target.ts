@@ -30,7 +30,7 @@ export function resolveTarget(options: ConnectionTarget): { readonly connect: st
 
 type ResolvedTarget = ReturnType<typeof resolveTarget>;
 
-// A global symbol, because each CommonJS entry point has its own copy of this module.
+// A global symbol, because a bundler can make several copies of this module.
 const TARGET = Symbol.for('reeve.target');
 
 /** Records where a client is connected. Copies of the client and objects that inherit from it do not count. */

@@ -1,10 +1,18 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
-import type { Client, ClientTls, Coordination, RequestOptions, SessionState } from '@reeve/client';
-import { type GuardedOptions, RunGuard } from '@reeve/task-store';
+import { STORED_FORMS, type ValueCodec } from '@reeve/base/values';
+import {
+  type Client,
+  ClientError,
+  type ClientTls,
+  type Coordination,
+  type RequestOptions,
+  type SessionState,
+} from '@reeve/client';
+import { type GuardedOptions, mayHaveHardQuota, RunGuard } from '@reeve/task-store';
 import type { NodeKeyring } from '../encryption/node-cipher.ts';
+import { ReeveError } from '../reeve-error.ts';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
-import { isQuotaError, toCoordinatorFull } from './quota-errors.ts';
 import { translateError } from './translate-error.ts';
 
 /** Gets the new client, and the last zxid that its predecessor saw, or 0 if that is unknown. It must not reject. */
@@ -32,6 +40,7 @@ const backoff: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 
 
 /** Thousands of large writes can wait for a full coordinator. Repeated at once, they would delay the session's heartbeats. */
 const THROTTLED_GAP_MS = 10;
+const FULL_RETRY_AFTER_MS = 5_000;
 
 /** Retryable errors: a lost connection or session, throttling, or a request timeout before the operation's deadline. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
@@ -56,6 +65,8 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 export class ReconnectingClient {
   /** False for Reeve's own processes, which pass encrypted values on, or decide themselves who may see them. */
   decrypts = false;
+  /** Reeve's own processes carry stored forms, instead of the values of application code. */
+  codec: ValueCodec = STORED_FORMS;
   readonly #options: ReconnectingClientOptions;
   readonly #closing = new AbortController();
   readonly #renewalChecks = new Set<RenewalCheck>();
@@ -218,4 +229,26 @@ export class ReconnectingClient {
 /** Whether a client in this state is connected or can reconnect. */
 export function isLive(state: SessionState): boolean {
   return state === 'connecting' || state === 'connected' || state === 'suspended';
+}
+
+/** Whether the error is `QuotaExceeded`, with which both a hard znode quota and a full coordinator refuse a write. */
+function isQuotaError(error: unknown): error is ClientError {
+  return error instanceof ClientError && error.code === 'quota_exceeded';
+}
+
+/**
+ * Returns `coordinator_full` if nothing else explains the error, because no hard quota covers the path. Returns
+ * undefined otherwise, and if the server does not answer.
+ */
+async function toCoordinatorFull(
+  client: Coordination,
+  cause: ClientError,
+  options: RequestOptions,
+): Promise<ReeveError | undefined> {
+  if (await mayHaveHardQuota(client, cause.facts.path ?? '', options).catch(() => true)) return undefined;
+  const advice = 'Retry later. "reeve status --check" shows the cause. To make room, drain or delete a backlog.';
+  const facts = { code: 'coordinator_full', reason: cause.code, retryAfterMs: FULL_RETRY_AFTER_MS, advice } as const;
+  const message =
+    'The coordinator is full and refuses new work: the cluster has reached its capacity, or a disk is nearly full.';
+  return new ReeveError(facts, message, { cause });
 }

@@ -3,8 +3,8 @@ import { unreachable as never } from '@reeve/base';
 import { ClientError } from '@reeve/client';
 import { TaskStoreError } from '@reeve/task-store';
 import { RecordError } from '@reeve/tasks';
-import { supersededError } from '../families/superseded.ts';
-import { ReeveError } from '../reeve-error.ts';
+import { supersededError } from '../families/retry-errors.ts';
+import { ReeveError, type ReeveFacts } from '../reeve-error.ts';
 
 /**
  * Converts errors from the client and the store into `ReeveError`s.
@@ -53,31 +53,30 @@ function notAuthorized(cause: unknown, { message, advice }: MissingRole): ReeveE
 
 function fromStore(error: TaskStoreError): ReeveError {
   const { facts } = error;
+  const restate = (own: ReeveFacts) => new ReeveError(own, error.message, { cause: error });
   switch (facts.code) {
     case 'task_unknown':
     case 'task_not_finished':
     case 'task_not_resumable':
     case 'key_taken':
-      return new ReeveError({ code: facts.code, taskId: facts.taskId }, error.message, { cause: error });
+      return restate({ code: facts.code, taskId: facts.taskId });
     case 'task_superseded':
       return supersededError(facts.by ?? facts.taskId, error.message, { cause: error });
     case 'retry_in_doubt':
-      return new ReeveError({ code: 'task_unknown', taskId: facts.taskId, reason: facts.code }, error.message, {
-        cause: error,
-      });
+      return restate({ code: 'task_unknown', taskId: facts.taskId, reason: facts.code });
     case 'not_initialised':
     case 'roles_required':
-      return new ReeveError({ code: 'not_initialised' }, error.message, { cause: error });
+      return restate({ code: 'not_initialised' });
     case 'data_not_migrated':
-      return new ReeveError({ code: 'not_initialised', reason: facts.code }, error.message, { cause: error });
+      return restate({ code: 'not_initialised', reason: facts.code });
     case 'spec_too_large':
     case 'spec_invalid':
     case 'task_id_invalid':
-      return new ReeveError({ code: 'invalid_task', taskId: facts.taskId }, error.message, { cause: error });
+      return restate({ code: 'invalid_task', taskId: facts.taskId });
     case 'namespace_unknown':
     case 'namespace_deleting':
     case 'namespace_full':
-      return new ReeveError({ code: facts.code }, error.message, { cause: error });
+      return restate({ code: facts.code });
     case 'uniques_missing':
     case 'notices_missing':
     case 'task_contended':

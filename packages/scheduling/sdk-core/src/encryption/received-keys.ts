@@ -2,6 +2,7 @@
  * Finds the keys that a task needs besides its own. A relay, a primary or a console has no keys, so it stores a signal, or the
  * result of a joined task, as it gets it.
  */
+
 import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { JOINED_STATUS_PREFIX } from '@reeve/run-log';
@@ -9,15 +10,10 @@ import { decodeStartSignal, existAll, readAll, readJournal, SignalStore } from '
 import { type BlobReference, isStartSignal, type Layout, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { isEncrypted } from '@reeve/tasks/encrypted';
 import type { CallOptions } from '../connection/call.ts';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import { LargeValues } from '../values/large-values.ts';
 
 const TASKS_AT_ONCE = 16;
-
-interface Session {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
-}
 
 /** Returns the ids of the keys in what each task has received. They may include its own. */
 export async function listReceivedKeys(

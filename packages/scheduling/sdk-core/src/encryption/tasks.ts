@@ -1,25 +1,14 @@
 /* Encrypts the specs that a connection writes, and decrypts what it reads. */
 
-import { isDeepStrictEqual } from 'node:util';
 import { ignoreCodes } from '@reeve/base';
-import {
-  findPayloadBlob,
-  isWorkflow,
-  readInput,
-  type TaskSpec,
-  type TaskStatus,
-  type Work,
-  withInput,
-} from '@reeve/tasks';
+import { isWorkflow, readInput, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import { isEncrypted } from '@reeve/tasks/encrypted';
-import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { FollowedEvent } from '../streams/stream-types.ts';
-import type { LargeValues } from '../values/large-values.ts';
 import { decryptBatch, decryptRecord, decryptValue } from './decrypt.ts';
 import { toMissingKeyError } from './keyring.ts';
 import type { NodeKeyring } from './node-cipher.ts';
-import { decryptPayload, encryptPayload, findKeyCheck, requireSameKey, toCommandError } from './work.ts';
+import { encryptPayload, findKeyCheck, requireSameKey, toCommandError } from './work.ts';
 
 type Encryptable = Pick<TaskSpec, 'work' | 'encryptionKeyId'>;
 
@@ -58,23 +47,6 @@ export function encryptSpec<Spec extends Encryptable>(
   return encryptPayload(work, { keyring, keyId, scope }).then(async (payload) =>
     toSpec(payload, findKeyCheck({ ...work, payload }) ?? (isWorkflow(spec) ? await findOwnCheck() : undefined)),
   );
-}
-
-/** Compares the plaintext, which differently encrypted payloads may share. Without their keys, they count as different. */
-export async function isSamePlaintext(
-  works: readonly Work[],
-  values: LargeValues,
-  options: CallOptions,
-): Promise<boolean> {
-  const decrypt = async (work: Work) => {
-    const blob = findPayloadBlob(work);
-    const whole = blob === undefined ? work : withInput(work, await values.load(blob, options));
-    if (whole.kind === 'command') return whole;
-    const stored = JSON.parse(JSON.stringify(whole)) as typeof whole;
-    return { ...stored, payload: await decryptPayload(values.keyring, stored) };
-  };
-  const plain = await Promise.all(works.map(decrypt)).catch(ignoreCodes('encryption_key_missing'));
-  return plain !== undefined && isDeepStrictEqual(plain[0], plain[1]);
 }
 
 /** For a report, which has to show a task whose key is missing too. */

@@ -4,8 +4,7 @@ import { isRecord } from '@reeve/base';
 import { TAG } from '@reeve/base/values';
 import { isEncrypted, toEncryptedValue } from '@reeve/tasks/encrypted';
 import { type HandlerCall, isWorkflow } from '@reeve/tasks/workflow-handler';
-import { quoteValue } from '../submit/argument-checks.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid, quoteValue } from '../submit/argument-checks.ts';
 import { decryptRecord, decryptValue } from './decrypt.ts';
 import { getCipher, type Keyring } from './keyring.ts';
 

@@ -1,22 +1,19 @@
-import type { Layout, TaskId } from '@reeve/tasks';
+import type { TaskId } from '@reeve/tasks';
 import { ParentOptions } from '../children/parent-options.ts';
 import type { CallOptions } from '../connection/call.ts';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import { takeOptions } from '../options/known-options.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid } from '../submit/argument-checks.ts';
 import { type SubmitMiddleware, submitThrough } from '../submit/middleware.ts';
 import { newTaskId } from '../submit/task-id.ts';
 import type { HandlerRequest } from '../submit/task-request.ts';
 import { emitTraced } from '../submit/tracing.ts';
-import { getCodec } from '../values/connection-codec.ts';
 import { EMIT_OPTIONS, type EmitRequest, encodeEmit, takeEmit } from './emit-request.ts';
 import { Emitter } from './emitter.ts';
 import type { EmitOptions, Emitted, EventDefinition } from './event.ts';
 
-interface ConnectionEmitterOptions {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
+interface ConnectionEmitterOptions extends Session {
   readonly middleware: readonly SubmitMiddleware[];
   /** Returns the task whose attempt is calling, if any. */
   readonly caller: () => TaskId | undefined;
@@ -53,7 +50,7 @@ export class ConnectionEmitter {
   }
 
   async #send(request: EmitRequest, limits: CallOptions): Promise<Emitted> {
-    const stored = encodeEmit(getCodec(this.#options.connection), request);
+    const stored = encodeEmit(this.#options.connection.codec, request);
     const taskId = this.#options.caller();
     const emitter = taskId && { ...(await this.#parents.of(taskId, limits)), taskId };
     return emitTraced((trace) => this.#emitter.emit(stored, { ...limits, emitter, trace }));

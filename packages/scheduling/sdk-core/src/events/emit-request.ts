@@ -1,10 +1,11 @@
 /* Turns the arguments of an emit into plain data. It uses nothing of Node. */
-import { copyArgument, quoteValue } from '@reeve/base';
+
+import { copyArgument } from '@reeve/base';
 import type { ValueCodec } from '@reeve/base/values';
 import { requireKnownOptions } from '../options/known-options.ts';
 import { parseDurationOption } from '../options/resolve-options.ts';
+import { invalid, quoteValue } from '../submit/argument-checks.ts';
 import { parseCopy } from '../submit/handler-name.ts';
-import { invalid } from '../submit/invalid-task.ts';
 import { encodePayload } from '../values/stored-forms.ts';
 import { type EmitOptions, type EventDefinition, requireEventName } from './event.ts';
 

@@ -23,7 +23,7 @@ import { encryptSpec, needsEncryption } from '../encryption/tasks.ts';
 import { parseDurationOption } from '../options/resolve-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { Admission } from '../submit/admission.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid } from '../submit/argument-checks.ts';
 import { takeRequest } from '../submit/take-request.ts';
 import { newTaskId } from '../submit/task-id.ts';
 import { buildSpec, type TaskRequest } from '../submit/task-request.ts';

@@ -2,7 +2,8 @@ import { formatNames } from '@reeve/base';
 import type { PlannedCall } from '@reeve/run-log';
 import type { TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
-import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import type { RetryFlags } from '../results/task-handle.ts';
+import { invalidArgument, quoteValue, requireBoolean } from '../submit/argument-checks.ts';
 
 /** A plan may have tens of thousands of calls. */
 export const LISTED_MAX = 100;
@@ -81,4 +82,29 @@ export function unknownStartError(
   return from === undefined
     ? invalidArgument(`The task has no work of release ${quoteValue(fromRelease)}. Releases of the steps: ${list}.`)
     : invalidArgument(`Unknown step ${quoteValue(from)}. Recorded steps: ${list}.`);
+}
+
+/** Refuses the retry of a task with `unique.latestOnly`. @param taskId its successor, or the task itself if that is unknown */
+export function supersededError(taskId: TaskId, message: string, options?: ErrorOptions): ReeveError {
+  const advice = 'It was debounced, or submitted with `unique.latestOnly`. To repeat its work, submit a new task.';
+  return new ReeveError({ code: 'key_taken', taskId, reason: 'superseded', advice }, message, options);
+}
+
+export function isSupersededError(error: unknown): boolean {
+  return error instanceof ReeveError && error.code === 'key_taken' && error.facts.reason === 'superseded';
+}
+
+/** Picks the flags of a retry from other options. @throws ReeveError `invalid_argument` */
+export function parseRetryFlags({ keep, repeatCaught, from, fromRelease, fresh, force }: RetryFlags): RetryFlags {
+  for (const [name, value] of Object.entries({ keep, repeatCaught, fresh, force })) requireBoolean(value, name);
+  const starts = Object.entries({ from, fromRelease }).filter(([, value]) => value !== undefined);
+  for (const [name, value] of starts) {
+    if (typeof value !== 'string' || value === '')
+      throw invalidArgument(`Invalid \`${name}\` ${quoteValue(value)}: expected a non-empty string.`);
+  }
+  if (starts.length + Number(fresh === true) > 1)
+    throw invalidArgument('Pass only one of `from` (--from), `fromRelease` (--from-release) and `fresh` (--fresh).');
+  if (fresh && (keep || repeatCaught))
+    throw invalidArgument('`fresh` (--fresh) keeps nothing, so it cannot be combined with `keep` or `repeatCaught`.');
+  return { keep, repeatCaught, from, fromRelease, fresh, force };
 }

@@ -16,10 +16,12 @@ import { decideStop, type TaskId } from '@reeve/tasks';
 import { toStepLabel } from '@reeve/tasks/journal';
 import type { Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
+import type { Session } from '../connection/session-access.ts';
 import { encryptCorrection } from '../encryption/work.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryFlags } from '../results/task-handle.ts';
-import { type FamilySession, shareScan } from './family-session.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
+import { shareScan } from './family-session.ts';
 import {
   followedError,
   forceAloneError,
@@ -54,11 +56,11 @@ export interface AcceptedRetry {
 
 /** Use one instance per operation. */
 export class RetryPlanner {
-  readonly #session: FamilySession;
+  readonly #session: Session;
   readonly #toTarget: ReturnType<typeof shareScan>;
   readonly #parents = new Map<TaskId, Promise<TaskLog | undefined>>();
 
-  constructor(session: FamilySession) {
+  constructor(session: Session) {
     this.#session = session;
     this.#toTarget = shareScan(session);
   }
@@ -69,14 +71,14 @@ export class RetryPlanner {
     { isDeep, ...options }: CallOptions & { readonly isDeep: boolean },
     visit: (log: TaskLog) => Promise<void>,
   ): Promise<void> {
-    return this.#run(
+    return this.#session.connection.run(
       (client, request) => new FamilyLog(this.#toTarget(client), { ...request, isDeep }).visit(tasks, visit),
       options,
     );
   }
 
   readLog(task: FamilyTask, { isDeep, ...options }: CallOptions & { readonly isDeep: boolean }): Promise<TaskLog> {
-    return this.#run(
+    return this.#session.connection.run(
       (client, request) => new FamilyLog(this.#toTarget(client), { ...request, isDeep }).read(task),
       options,
     );
@@ -139,13 +141,9 @@ export class RetryPlanner {
       const [parent] = await readFamilyOutlines(target, [taskId], request);
       return parent && new FamilyLog(target, request).read(parent);
     };
-    const log = this.#parents.getOrInsertComputed(taskId, () => this.#run(read, options));
+    const log = this.#parents.getOrInsertComputed(taskId, () => this.#session.connection.run(read, options));
     if (this.#parents.size > PARENTS_KEPT) this.#parents.delete(this.#parents.keys().next().value as TaskId);
     return log;
-  }
-
-  #run<T>(work: (client: Coordination, request: RequestOptions) => Promise<T>, options: CallOptions): Promise<T> {
-    return this.#session.connection.run(work, options);
   }
 }
 
@@ -174,7 +172,7 @@ function requireStart(log: TaskLog, flags: RetryFlags): void {
   const undoes = from === undefined ? undefined : log.workflow?.steps[from]?.undoes;
   if (undoes !== undefined) {
     const advice = `Name the step that it undoes, "${undoes}". Any retry completes an undo that has failed.`;
-    throw new ReeveError({ code: 'invalid_argument', advice }, `Cannot retry from the undo step "${from}".`);
+    throw invalidArgument(`Cannot retry from the undo step "${from}".`, { advice });
   }
   throw unknownStartError(
     flags,

@@ -1,46 +1,31 @@
 /* A task that ends without its handler cannot name the undos that it skips, so they are read from its log. */
 
 import { formatNames } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { FamilyLog, type FamilyTask, listOpenUndos, readFamilyOutlines } from '@reeve/task-store';
-import { type Layout, type TaskError, type TaskId, type TaskStatus, toClause } from '@reeve/tasks';
+import { FamilyLog, listOpenUndos, readFamilyOutlines } from '@reeve/task-store';
+import { type TaskError, type TaskId, toClause } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
+import type { Session } from '../connection/session-access.ts';
 
-interface Target {
-  readonly client: Coordination;
-  readonly layout: Layout;
+interface EndedTask {
+  readonly taskId: TaskId;
+  readonly error: TaskError;
+  /** For a lost task: when its run has ended. The error stays as it is if the task has been retried since. */
+  readonly finishedAt?: number;
 }
 
-/** Adds the open undos of a lost task to its error. */
-export async function withSkippedUndos(
-  target: Target,
-  { taskId, status }: { readonly taskId: TaskId; readonly status: TaskStatus },
-  request: RequestOptions,
-): Promise<TaskStatus> {
-  const [task] = await readFamilyOutlines(target, [taskId], request);
-  if (status.error === undefined || task?.status?.finishedAt !== status.finishedAt) return status;
-  return { ...status, error: await nameOpenUndos(target, { task, error: status.error }, request) };
-}
-
-/** Completes the error with which a worker is about to end a task whose handler it cannot run. */
-export async function toErrorWithSkippedUndos(
-  target: Target,
-  { taskId, error }: { readonly taskId: TaskId; readonly error: TaskError },
-  request: RequestOptions,
+/** Adds the undos that a task skips, also those of its descendants, to the error that ends it without its handler. */
+export async function nameSkippedUndos(
+  { connection, layout }: Session,
+  { taskId, error, finishedAt }: EndedTask,
+  options?: CallOptions,
 ): Promise<TaskError> {
-  const [task] = await readFamilyOutlines(target, [taskId], request);
-  return task === undefined ? error : nameOpenUndos(target, { task, error }, request);
-}
-
-async function nameOpenUndos(
-  target: Target,
-  { task, error }: { readonly task: FamilyTask; readonly error: TaskError },
-  request: RequestOptions,
-): Promise<TaskError> {
-  const open = listOpenUndos(await new FamilyLog(target, request).read(task));
+  const open = await connection.run(async (client, request) => {
+    const [task] = await readFamilyOutlines({ client, layout }, [taskId], request);
+    if (task === undefined || (finishedAt !== undefined && task.status?.finishedAt !== finishedAt)) return [];
+    return listOpenUndos(await new FamilyLog({ client, layout }, request).read(task));
+  }, options);
   if (open.length === 0) return error;
-  const names = open.map(
-    ({ taskId, name }) => name.slice(0, 200) + (taskId === task.taskId ? '' : ` of task ${taskId}`),
-  );
+  const names = open.map((undo) => undo.name.slice(0, 200) + (undo.taskId === taskId ? '' : ` of task ${undo.taskId}`));
   const work = `${names.length === 1 ? 'step' : 'steps'} ${formatNames(names)}`;
   return { ...error, message: `${toClause(error.message)}; the work of ${work} was not undone`, undoFailed: true };
 }

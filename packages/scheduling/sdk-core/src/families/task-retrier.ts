@@ -13,12 +13,11 @@ import {
 } from '@reeve/task-store';
 import type { Retried, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type { Session } from '../connection/session-access.ts';
 import type { RetryResult } from '../results/task-handle.ts';
-import { awaitPrimary } from './await-primary.ts';
-import type { FamilySession } from './family-session.ts';
-import { LISTED_MAX } from './retry-errors.ts';
+import { awaitPrimary } from './family-session.ts';
+import { isSupersededError, LISTED_MAX } from './retry-errors.ts';
 import { type AcceptedRetry, indexLogs, type PlanRequest, RetryPlanner, repeatsWork } from './retry-planner.ts';
-import { isSupersededError } from './superseded.ts';
 
 const CHECKS_IN_FLIGHT = 16;
 /** Another task may hold a key for hours. */
@@ -49,10 +48,10 @@ interface CheckedRetry extends AcceptedRetry {
  * on its run. The primary and the workers do the rest. Use one instance per operation.
  */
 export class TaskRetrier {
-  readonly #session: FamilySession;
+  readonly #session: Session;
   readonly #planner: RetryPlanner;
 
-  constructor(session: FamilySession) {
+  constructor(session: Session) {
     this.#session = session;
     this.#planner = new RetryPlanner(session);
   }

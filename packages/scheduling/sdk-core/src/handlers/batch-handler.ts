@@ -12,6 +12,7 @@ import {
   type TaskContext,
   type TypedBy,
 } from './handler.ts';
+import type { Named } from './handler-reference.ts';
 import type { PayloadInput } from './payload-types.ts';
 
 const DEFAULT_WAIT_MS = 1_000;
@@ -62,10 +63,6 @@ export type BatchOutcomes = readonly unknown[] | ReturnType<() => void>;
 
 /** The result of one task, given what its batch handler returns. */
 export type ItemResult<Returned> = Returned extends readonly (infer Outcome)[] ? Exclude<Outcome, Error> : undefined;
-
-interface Named {
-  readonly name: string;
-}
 
 /**
  * Declares a handler that gets the payloads of several tasks in one call, which takes one slot and one token of a rate

@@ -1,9 +1,11 @@
 import { inheritFromEvent } from '../events/event.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { AsStored } from './as-stored.ts';
+import { isInstance } from './classes.ts';
 import type { DurableHandlerContext } from './durable-context.ts';
 import { DURABLE_MARK } from './durable-mark.ts';
 import type { Handler, HandlerParts, NamedHandler, TypedBy } from './handler.ts';
+import type { Named } from './handler-reference.ts';
 import type { PayloadInput } from './payload-types.ts';
 
 /** The definition of a durable handler, as passed to `durableHandler()`. */
@@ -27,10 +29,6 @@ export interface DurableHandler<Input = unknown, Payload = unknown, Result = unk
 /** The type that `durableHandler()` returns for a named handler, which can be submitted by reference. */
 export type DeclaredDurableHandler<Input, Payload, Result> = DurableHandler<Input, Payload, AsStored<Result>> &
   Pick<NamedHandler<Input, Payload, Result>, 'name'>;
-
-interface Named {
-  readonly name: string;
-}
 
 /**
  * Declares a durable handler: a function that records its steps, survives crashes and deployments, and can wait for days
@@ -67,9 +65,11 @@ export function durableHandler(parts: DurableHandlerParts<unknown, unknown, unkn
     const advice = 'The worker names the release, with --release or REEVE_RELEASE.';
     throw new ReeveError({ code: 'invalid_argument', advice }, '`pinned` must be true or false.');
   }
-  const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
   const members = { ...parts, ...inheritFromEvent(parts), run: parts.run.bind(parts) };
-  const durable = { [DURABLE_MARK]: members, ...(isInstance && { [Symbol.for('reeve.handler.instance')]: true }) };
+  const durable = {
+    [DURABLE_MARK]: members,
+    ...(isInstance(parts) && { [Symbol.for('reeve.handler.instance')]: true }),
+  };
   // Each enumerable function of a default export counts as a plain handler. Some schemas are functions too.
   for (const [key, value] of Object.entries(members)) {
     Object.defineProperty(durable, key, { value, enumerable: typeof value !== 'function' });

@@ -17,3 +17,8 @@ export type HandlerInput<Handler> =
 /** The result of a task of this handler. */
 export type HandlerResult<Handler> =
   Handler extends HandlerReference<infer _Input, infer _Payload, infer Result> ? Result : unknown;
+
+/** What makes a handler one that can be submitted by reference. */
+export interface Named {
+  readonly name: string;
+}

@@ -7,6 +7,7 @@ import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsStored } from './as-stored.ts';
 import { isClass, isInstance } from './classes.ts';
 import { isDurable, revealMembers } from './durable-mark.ts';
+import type { Named } from './handler-reference.ts';
 import type { OmittedPayload, PayloadInput } from './payload-types.ts';
 import type { Schema } from './schema.ts';
 import type { CheckedPaths } from './sensitive-paths.ts';
@@ -195,10 +196,6 @@ export interface Handler<Input = unknown, Payload = unknown, Result = unknown>
   /** Tests call this through `runHandler()` from `reeve/testing`, which provides the context. */
   run(payload: Payload, context: TaskContext): Result | Promise<Result>;
   readonly [mark]: true;
-}
-
-interface Named {
-  readonly name: string;
 }
 
 /** A handler with a name, which can be submitted by reference. */

@@ -7,6 +7,7 @@ import {
   stripZoneAnnotations,
   toTemporalText,
 } from '@reeve/base';
+import { requireKnownOptions } from '../options/known-options.ts';
 import type { TemporalDuration, TemporalTime } from '../options/temporal-types.ts';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 
@@ -86,14 +87,8 @@ function parseDelay(delay: unknown): number | undefined {
 }
 
 function checkOptions(options: RetryAfterOptions): void {
+  requireKnownOptions(options, { of: 'RetryAfter', known: OPTIONS });
   const example = "Example: new RetryAfter('30s', { key: 'api:acme' }).";
-  if (typeof options !== 'object' || options === null)
-    throw invalidArgument(`The options of RetryAfter must be an object; got ${quoteValue(options)}. ${example}`);
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
-  if (unknown !== undefined)
-    throw invalidArgument(
-      `Unknown option ${quoteValue(unknown)} of RetryAfter. The options are ${OPTIONS.join(', ')}.`,
-    );
   if (options.key !== undefined && typeof options.key !== 'string')
     throw invalidArgument(`The key of RetryAfter must be a string; got ${quoteValue(options.key)}. ${example}`);
 }

@@ -1,5 +1,6 @@
 import type { TaskId } from '@reeve/tasks';
-import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
+import { isInstance } from './classes.ts';
 import type { Handler, RunContext } from './handler.ts';
 import { listedHandlers } from './listed-handlers.ts';
 
@@ -85,25 +86,20 @@ export function isWorkerDefinition(value: unknown): value is WorkerDefinition {
 
 function checkParts(parts: WorkerParts): void {
   // The other fields of a class instance are its dependencies.
-  const isLiteral = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) === null;
-  const unknown = isLiteral ? Object.keys(parts).find((key) => !OPTIONS.includes(key)) : undefined;
+  const unknown = isInstance(parts) ? undefined : Object.keys(parts).find((key) => !OPTIONS.includes(key));
   if (unknown !== undefined) {
-    throw invalid(
+    throw invalidArgument(
       `Unknown option "${unknown.slice(0, 200)}" in defineWorker(). The options are ${OPTIONS.join(', ')}. ` +
         'Pass settings such as concurrency and queues to runWorker(definition, settings) or "reeve worker".',
     );
   }
   for (const hook of HOOKS) {
     if (parts[hook] === undefined || typeof parts[hook] === 'function') continue;
-    throw invalid(`${hook} must be a function, such as ${hook}: async () => { … }; got ${typeof parts[hook]}.`);
+    throw invalidArgument(`${hook} must be a function, such as ${hook}: async () => { … }; got ${typeof parts[hook]}.`);
   }
   const { middleware = [] } = parts;
   const wrong = Array.isArray(middleware) ? middleware.findIndex((one) => typeof one !== 'function') : undefined;
   if (wrong === -1) return;
   const got = wrong === undefined ? typeof middleware : `${typeof middleware[wrong]} at index ${wrong}`;
-  throw invalid(`middleware must be an array of functions, such as [(context, next) => next()]; got ${got}.`);
-}
-
-function invalid(message: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(`middleware must be an array of functions, such as [(context, next) => next()]; got ${got}.`);
 }

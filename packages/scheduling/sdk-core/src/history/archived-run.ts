@@ -1,6 +1,6 @@
 import type { ArchivedRun } from '@reeve/task-index';
 import { isLatestOnly, isWorkflow, pastAttempts, type TaskSpec } from '@reeve/tasks';
-import { supersededError } from '../families/superseded.ts';
+import { supersededError } from '../families/retry-errors.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskReport, TaskSteps } from '../results/task-handle.ts';
 

@@ -23,6 +23,12 @@ const ERASURE_POLL_MS = 40;
 const ERASURE_POLLS_MAX = 250;
 const ADVICE = 'Check it with "reeve history status". If this cluster has no history, run "reeve history disable".';
 
+const NOT_ERASED = {
+  code: 'history_unavailable',
+  advice:
+    'Repeat the deletion once "reeve history status" reports a running archiver. If its database is gone for good, run "reeve history disable --forget".',
+} as const;
+
 interface HistoryCallOptions extends CallOptions {
   /** A recent state, which saves the read from the coordinator. */
   readonly known?: HistoryState | undefined;
@@ -194,17 +200,13 @@ interface EraseOptions extends CallOptions, Pick<TaskErasure, 'finishedUntil'> {
 
 /** A deletion has failed while the archive may still hold its tasks. @param incomplete why it could not select them */
 export function notErasedError(incomplete?: Incomplete): ReeveError {
-  const advice =
-    'Repeat the deletion once "reeve history status" reports a running archiver. If its database is gone for good, run "reeve history disable --forget".';
   const reason = incomplete?.message ?? 'History erases them as soon as it can.';
-  return new ReeveError({ code: 'history_unavailable', advice }, `The deletion has not reached the archive. ${reason}`);
+  return new ReeveError(NOT_ERASED, `The deletion has not reached the archive. ${reason}`);
 }
 
 export function erasuresFullError(): ReeveError {
-  const advice =
-    'Repeat the deletion once "reeve history status" reports a running archiver. If its database is gone for good, run "reeve history disable --forget".';
   const message = 'Archived tasks were not erased, because too many erasures are waiting for task history.';
-  return new ReeveError({ code: 'history_unavailable', advice }, message);
+  return new ReeveError(NOT_ERASED, message);
 }
 
 /** Marks a result that may lack archived tasks. */

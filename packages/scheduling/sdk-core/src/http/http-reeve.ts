@@ -12,14 +12,12 @@ import type { HostResults, SubmitOptions } from '../options/submit-options.ts';
 import type { FindQuery } from '../results/find-task.ts';
 import { invalidArgument, isSubmitSignal, requireMilliseconds, requireOptions } from '../submit/argument-checks.ts';
 import { type AnyNamedHandler, checkedName, requireDurable, requireName } from '../submit/handler-name.ts';
-import type { SubmitArgument } from '../submit/submit-argument.ts';
-import type { SubmitManyOptions } from '../submit/submitter.ts';
+import type { SubmitManyOptions } from '../submit/submit-many.ts';
 import { taskIdOf } from '../submit/task-id.ts';
-import type { TaskRequest } from '../submit/task-request.ts';
+import type { SubmitArgument, TaskRequest } from '../submit/task-request.ts';
 import { type HttpOptions, parseConsoles, toHeaders, unquote, withBearer } from './console-target.ts';
 import { HttpTask, type HttpTaskHandle } from './http-task.ts';
-import { postEmit } from './post-emit.ts';
-import { submitAll, submitOne } from './submit-tasks.ts';
+import { postEmit, submitAll, submitOne } from './submit-tasks.ts';
 import { Transport } from './transport.ts';
 
 /** Options for the `connect` of `reeve/http`. */

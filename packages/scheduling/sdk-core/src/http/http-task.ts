@@ -8,7 +8,7 @@ import { sendEncryptedSignal } from '../encryption/requests.ts';
 import { decryptPayload } from '../encryption/work.ts';
 import { takeOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { RETRY_OPTIONS } from '../results/handle-options.ts';
+import { RETRY_OPTIONS, TOKEN_OPTIONS } from '../results/handle-options.ts';
 import type {
   CancelOptions,
   RetryOptions,
@@ -121,12 +121,10 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
     const { transport, path } = this.#routes;
     const body = JSON.stringify(fields);
     const request = { method: 'POST', path: `${path}/retry`, body, isWrite: true, key: newTaskId() } as const;
-    return transport
-      .call<RetryResult & { done: string; newTaskId?: TaskId }>(request, { signal, timeoutMs })
-      .then(({ done: _, newTaskId: taskId = this.taskId, ...rest }) => ({
-        ...rest,
-        taskId,
-      })) as RetryPromise;
+    type Retried = RetryResult & { readonly done: string; readonly newTaskId?: TaskId };
+    const response = await transport.call<Retried>(request, { signal, timeoutMs });
+    const { done: _, newTaskId: taskId = this.taskId, ...plan } = response;
+    return { ...plan, taskId } as Awaited<RetryPromise>;
   }
 
   sendSignal(name: string, payload?: unknown, options: SignalOptions = {}): Promise<SignalReceipt> {
@@ -163,13 +161,7 @@ export class HttpTask<Result = unknown> implements HttpTaskHandle<Result> {
   }
 
   async createToken(options?: TokenOptions): Promise<string> {
-    const { signal, timeoutMs, ...grant } = takeOptions(options, 'createToken()', [
-      'streams',
-      'signals',
-      'cancel',
-      'expires',
-      'by',
-    ]);
+    const { signal, timeoutMs, ...grant } = takeOptions(options, 'createToken()', TOKEN_OPTIONS);
     const { transport, path } = this.#routes;
     const request = { method: 'POST', path: `${path}/tokens`, body: toJson(grant, 'invalid_argument') } as const;
     return (await transport.call<{ readonly token: string }>(request, { signal, timeoutMs })).token;

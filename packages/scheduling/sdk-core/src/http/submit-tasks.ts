@@ -3,18 +3,19 @@ import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { Keyring } from '../encryption/keyring.ts';
 import { encryptRequest } from '../encryption/requests.ts';
+import { EMIT_OPTIONS, encodeEmit, takeEmit } from '../events/emit-request.ts';
+import type { EmitOptions, Emitted, EventDefinition } from '../events/event.ts';
 import { requireKnownOptions, takeOptions } from '../options/known-options.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { ReeveError, type ReeveFacts } from '../reeve-error.ts';
-import { requireCount } from '../submit/argument-checks.ts';
-import { mapRequests, withRequestIndex } from '../submit/invalid-task.ts';
+import { mapRequests, requireCount, requireSignalName, withRequestIndex } from '../submit/argument-checks.ts';
 import type { SubmitSignal } from '../submit/signal-submitter.ts';
-import type { SubmitManyOptions } from '../submit/submitter.ts';
+import type { SubmitManyOptions } from '../submit/submit-many.ts';
 import { newTaskId, taskIdOf } from '../submit/task-id.ts';
 import type { TaskRequest } from '../submit/task-request.ts';
 import { encodePayload, encodeSignalPayload } from '../values/stored-forms.ts';
 import { withFacts } from './failure.ts';
-import { requireSignalName, toJson } from './task-writes.ts';
+import { toJson } from './task-writes.ts';
 import type { Transport } from './transport.ts';
 
 /** The response to the submit of one task. */
@@ -169,4 +170,25 @@ export function toSignalFields(sent: SubmitSignal): object {
 function toSubmitError(error: unknown): ReeveError {
   if (!(error instanceof ReeveError)) throw error;
   return error.code === 'invalid_argument' ? withFacts(error, { code: 'invalid_task' }) : error;
+}
+
+/** How long a generated id makes its request safe to repeat, however soon its tasks are deleted. */
+const GENERATED_ID_FOR_MS = 300_000;
+
+export async function postEmit(
+  { transport, keyring }: HttpClient,
+  { event, payload }: { readonly event: string | EventDefinition; readonly payload: unknown },
+  given: (EmitOptions & CallOptions) | undefined,
+): Promise<Emitted> {
+  const { signal, timeoutMs, ...options } = takeOptions(given, 'emit()', EMIT_OPTIONS);
+  const request = encodeEmit(APPLICATION_VALUES, await takeEmit(event, payload, options));
+  const generated = request.id === undefined && { id: newTaskId(), idFor: GENERATED_ID_FOR_MS };
+  const json = toJson({ ...request, ...generated }, 'invalid_task');
+  const body = await encryptRequest(json, { keyring, keyId: request.encryptionKeyId, scope: undefined });
+  const { tasks, duplicate } = await transport.call<Emitted>(
+    { method: 'POST', path: '/emits', body, isWrite: true },
+    { signal, timeoutMs },
+  );
+  // Only this call's own try can have used a generated id, before a lost response.
+  return { tasks, duplicate: duplicate && !generated };
 }

@@ -2,12 +2,11 @@
 
 import { messageOf } from '@reeve/base';
 import { APPLICATION_VALUES } from '@reeve/base/values';
-import { isSignalName, SIGNAL_NAME_RULE } from '@reeve/tasks';
 import { takeOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { CANCEL_OPTIONS, SIGNAL_OPTIONS } from '../results/handle-options.ts';
 import type { CancelOptions, SignalOptions, SignalReceipt } from '../results/task-handle.ts';
-import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
+import { requireSignalName } from '../submit/argument-checks.ts';
 import { newTaskId } from '../submit/task-id.ts';
 import { encodeSignalPayload } from '../values/stored-forms.ts';
 import type { Transport } from './transport.ts';
@@ -41,12 +40,6 @@ export async function postCancel({ transport, path }: TaskRoutes, given: CancelO
   const body = toJson({ by, reason, force, cascade }, 'invalid_argument');
   const recover = ({ outcome }: { readonly outcome: string | undefined }) => (outcome === 'cancelled' ? {} : undefined);
   await transport.call({ method: 'POST', path: `${path}/cancel`, body, isWrite: true, recover }, options);
-}
-
-/** @throws ReeveError `invalid_argument` */
-export function requireSignalName(name: unknown): void {
-  if (isSignalName(name)) return;
-  throw invalidArgument(`Invalid signal name ${quoteValue(name)}: expected ${SIGNAL_NAME_RULE}, such as "approve".`);
 }
 
 /** @throws ReeveError with this code if JSON cannot carry the fields */

@@ -1,6 +1,5 @@
 import { debounceLimitKey, isUniqueKey, KEYS_MAX, type TaskSpec, UNIQUE_KEY_RULE } from '@reeve/tasks';
-import { quoteValue } from '../submit/argument-checks.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid, quoteValue } from '../submit/argument-checks.ts';
 import { hashUniqueKey } from '../submit/unique-options.ts';
 import { parseDurationOption } from './resolve-options.ts';
 import type { TaskOptions } from './submit-options.ts';

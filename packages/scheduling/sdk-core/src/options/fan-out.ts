@@ -8,8 +8,7 @@ import {
   type TaskSpec,
   type Work,
 } from '@reeve/tasks';
-import { quoteValue } from '../submit/argument-checks.ts';
-import { invalid, within } from '../submit/invalid-task.ts';
+import { invalid, quoteValue, within } from '../submit/argument-checks.ts';
 import { requireKnownOptions } from './known-options.ts';
 import type { TaskOptions } from './submit-options.ts';
 import { TASK_OPTIONS } from './task-options.ts';

@@ -1,6 +1,5 @@
 import { canKeepOrder, type TaskSpec } from '@reeve/tasks';
-import { quoteValue } from '../submit/argument-checks.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid, quoteValue } from '../submit/argument-checks.ts';
 import type { TaskOptions } from './submit-options.ts';
 
 /** @throws ReeveError `invalid_task` */

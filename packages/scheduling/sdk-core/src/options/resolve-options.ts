@@ -7,8 +7,7 @@ import {
   toDurationMs,
   toTemporalText,
 } from '@reeve/base';
-import { isSubmitSignal, quoteValue } from '../submit/argument-checks.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid, isSubmitSignal, quoteValue } from '../submit/argument-checks.ts';
 import { type AliasKind, CANONICAL_OPTIONS, isAlias, OPTION_ALIASES, OPTION_NAMES } from './option-names.ts';
 import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
 

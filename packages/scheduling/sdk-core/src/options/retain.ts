@@ -1,7 +1,6 @@
 import type { Outcome, TaskSpec } from '@reeve/tasks';
 import { OUTCOMES } from '@reeve/tasks/task';
-import { quoteValue } from '../submit/argument-checks.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid, quoteValue } from '../submit/argument-checks.ts';
 import { parseDurationOption } from './resolve-options.ts';
 import type { TaskOptions } from './submit-options.ts';
 

@@ -1,4 +1,5 @@
 // The console's pages import this table, so it takes zod as an argument and uses nothing of Node.
+
 import type { NewTask } from '@reeve/tasks';
 import { isDebounceLimitKey } from '@reeve/tasks/debounce';
 import { readAttemptOptions } from '@reeve/tasks/handler-defaults';
@@ -14,14 +15,18 @@ type Zod = Pick<
   'array' | 'boolean' | 'enum' | 'int' | 'number' | 'record' | 'strictObject' | 'string' | 'union'
 >;
 
-interface OptionDefinition<Name extends keyof TaskOptions> {
+type OptionDefinition<Name extends keyof TaskOptions> = OptionScope<Name> & {
   readonly description: string;
   /** The shape in files and HTTP requests. `buildSpec` checks the values. */
   readonly schema: (z: Zod) => zod.ZodType<TaskOptions[Name]>;
-  readonly scope: Name extends SubmitOnlyOption ? 'submit' : Name extends RetryOption ? 'retry' : 'any';
   /** The value that an edited rerun of a task starts with. */
   readonly onRerun: (task: NewTask) => TaskOptions[Name] | undefined;
-}
+};
+
+/** An option without a scope applies anywhere. */
+type OptionScope<Name> = Name extends SubmitOnlyOption | RetryOption
+  ? { readonly scope: Name extends RetryOption ? 'retry' : 'submit' }
+  : { readonly scope?: never };
 
 const milliseconds = (z: Zod) => z.number().min(0);
 const duration = (z: Zod) => z.union([z.string(), milliseconds(z)], 'must be a duration such as "5s", or milliseconds');
@@ -39,20 +44,17 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
   queue: {
     description: 'Queue to submit to.',
     schema: (z) => z.string(),
-    scope: 'any',
     onRerun: ({ spec }) => spec.queue,
   },
   priority: {
     description: 'From -1000 to 1000; a higher priority starts first.',
     schema: (z) => z.int(),
-    scope: 'any',
     onRerun: ({ spec }) => spec.priority || undefined,
   },
   fairnessKey: {
     description: 'Tenant for fair scheduling: tenants with waiting tasks share the slots by weight.',
     // `resolveOptions` converts an integer.
     schema: (z) => z.union([z.string(), z.int()], 'must be a string or an integer') as zod.ZodType<string>,
-    scope: 'any',
     onRerun: ({ spec }) => spec.fairnessKey,
   },
   delayMs: {
@@ -70,19 +72,16 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
   timeoutMs: {
     description: 'Timeout per attempt.',
     schema: milliseconds,
-    scope: 'any',
     onRerun: ({ spec }) => readAttemptOptions(spec).timeoutMs,
   },
   startWithinMs: {
     description: 'Start deadline: the task expires unless it starts within this time after it is due.',
     schema: milliseconds,
-    scope: 'any',
     onRerun: ({ spec }) => spec.startWithinMs,
   },
   deadlineMs: {
     description: 'Overall deadline: the task is cancelled unless it finishes within this time after it is due.',
     schema: milliseconds,
-    scope: 'any',
     onRerun: ({ spec }) => spec.deadlineMs,
   },
   retries: {
@@ -112,7 +111,6 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
   keys: {
     description: 'Concurrency keys, such as "customer:42".',
     schema: (z) => z.array(z.string()),
-    scope: 'any',
     onRerun: ({ spec }) => {
       const keys = spec.keys?.filter((key) => !isDebounceLimitKey(key));
       return keys?.length === 0 ? undefined : keys;
@@ -122,13 +120,11 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
     description:
       'Whether later tasks with the same "serial:" key wait while this one waits for a retry. Default: true.',
     schema: (z) => z.boolean(),
-    scope: 'any',
     onRerun: ({ spec }) => spec.keepOrder ?? (spec.explicit?.includes('keepOrder') ? false : undefined),
   },
   cost: {
     description: 'Tokens that each start takes from the rate limit of a key, by key or family; 1 by default.',
     schema: (z) => z.record(z.string(), z.int('must be a whole number, such as 1800')),
-    scope: 'any',
     onRerun: ({ spec }) => spec.cost,
   },
   unique: {
@@ -151,37 +147,31 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
         ],
         'must be a key, or an object with one',
       ),
-    scope: 'any',
     onRerun: omit,
   },
   debounce: {
     description: 'Runs only the last of several submits with this key, after "wait" without a newer one.',
     schema: (z) => z.strictObject({ key: z.string(), wait: duration(z), maxWait: duration(z).exactOptional() }),
-    scope: 'any',
     onRerun: omit,
   },
   on: {
     description: 'Labels that the worker must have.',
     schema: strings,
-    scope: 'any',
     onRerun: ({ spec }) => spec.on,
   },
   memoryMb: {
     description: 'Memory that the worker must offer per task.',
     schema: (z) => z.int(),
-    scope: 'any',
     onRerun: ({ spec }) => spec.memoryMb,
   },
   needs: {
     description: 'Counted resources that the task holds while it runs, such as {"cpu": 4, "memory": "16G", "gpu": 1}.',
     schema: (z) => z.record(z.string(), z.union([z.number(), z.string()], 'must be a number, or a size such as "16G"')),
-    scope: 'any',
     onRerun: ({ spec }) => spec.needs && toGivenResources(spec.needs),
   },
   shards: {
     description: 'Number of shards; the task runs once for each.',
     schema: (z) => z.int(),
-    scope: 'any',
     onRerun: omit,
   },
   shard: {
@@ -197,26 +187,22 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
   eachHost: {
     description: 'Whether the task runs once on each host that has a suitable worker.',
     schema: (z) => z.boolean(),
-    scope: 'any',
     onRerun: omit,
   },
   parallel: {
     description: 'Maximum number of shards or hosts that run concurrently.',
     schema: (z) => z.int(),
-    scope: 'any',
     onRerun: omit,
   },
-  tags: { description: 'Searchable tags.', schema: strings, scope: 'any', onRerun: ({ spec }) => spec.tags },
+  tags: { description: 'Searchable tags.', schema: strings, onRerun: ({ spec }) => spec.tags },
   sensitive: {
     description: 'Paths whose values the console masks, such as "user.email", besides those of the handler.',
     schema: (z) => z.array(z.string()),
-    scope: 'any',
     onRerun: ({ spec }) => spec.sensitive,
   },
   encryptionKeyId: {
     description: 'Id of the key that encrypts the values, errors and logs of the task and its children.',
     schema: (z) => z.string(),
-    scope: 'any',
     onRerun: ({ spec }) => spec.encryptionKeyId,
   },
   retain: {
@@ -230,13 +216,11 @@ export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: Opt
         'must be a duration such as "1h", or like {"succeeded": 0, "failed": "3d"}',
       );
     },
-    scope: 'any',
     onRerun: ({ spec }) => spec.retainMs,
   },
   notify: {
     description: 'Webhook URL to call when the task finishes.',
     schema: (z) => z.string(),
-    scope: 'any',
     onRerun: omit,
   },
   retryOf: {

@@ -1,8 +1,7 @@
 import { copyArgument, isNestedDeeper, NESTING_MAX } from '@reeve/base';
 import { APPLICATION_VALUES } from '@reeve/base/values';
 import { OUTBOX_ROW_VERSION, type TaskId, VALUE_BYTES_MAX } from '@reeve/tasks';
-import type { EncryptionOptions, Keyring } from '../encryption/keyring.ts';
-import { requireKeyId } from '../encryption/keyring.ts';
+import { type EncryptionOptions, type Keyring, requireKeyId } from '../encryption/keyring.ts';
 import { encryptRequest } from '../encryption/requests.ts';
 import { encryptSignal } from '../encryption/signals.ts';
 import { openWebKeyring } from '../encryption/web-cipher.ts';
@@ -20,12 +19,10 @@ import { invalidArgument, isSubmitSignal, requireText } from '../submit/argument
 import { type AnyNamedHandler, checkedName, requireDurable } from '../submit/handler-name.ts';
 import { requireTrimmedNames } from '../submit/request-names.ts';
 import type { SubmitSignal } from '../submit/signal-submitter.ts';
-import { requireSignallable } from '../submit/signallable.ts';
-import type { SubmitArgument } from '../submit/submit-argument.ts';
 import { newTaskId, taskIdOf } from '../submit/task-id.ts';
-import { buildSpec, type HandlerRequest } from '../submit/task-request.ts';
+import { buildSpec, type HandlerRequest, type SubmitArgument } from '../submit/task-request.ts';
 import { emitTraced, submitTraced } from '../submit/tracing.ts';
-import { parseUniqueThen } from '../submit/unique-options.ts';
+import { parseUniqueThen, requireSignallable } from '../submit/unique-options.ts';
 
 /** The values of the two columns that an application inserts into its outbox table. */
 export type OutboxRow<Id extends string = string> = {

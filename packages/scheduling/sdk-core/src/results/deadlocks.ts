@@ -3,21 +3,15 @@ import { TaskStore, WaitChecker } from '@reeve/task-store';
 import { findValue, type KeyDeadlock, type TaskId, type TaskSpec, toAncestorDeadlock } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 import type { ScanOptions } from '../waiting/task-scan.ts';
+import type { Wait } from './pending-waits.ts';
 
 const ANCESTORS_MAX = 100;
-
-/** A wait of one task for another. */
-interface TaskWait {
-  readonly taskId: TaskId;
-  readonly waiter: TaskId | undefined;
-  readonly origin: string;
-}
 
 /**
  * Finds waits that can never end: a task waiting for itself, for an ancestor that it joined through a deduplication
  * key, or for a task that needs a serial key of its family. Limits that an operator can raise are reported by `status` instead.
  */
-export class DeadlockFinder<Wait extends TaskWait> {
+export class DeadlockFinder {
   /** `safe`: it cannot deadlock. `cleared`: only a descendant of the awaited task can make it deadlock. */
   readonly #verdicts = new WeakMap<Wait, 'safe' | 'cleared'>();
 
@@ -28,9 +22,13 @@ export class DeadlockFinder<Wait extends TaskWait> {
   ): Promise<ReadonlyMap<Wait, ReeveError>> {
     const checker = new WaitChecker(client, layout, request);
     const store = new TaskStore(client, layout);
-    const readSpec = cacheSpecs(store, request);
+    const specs = new Map<TaskId, ReturnType<ReadSpec>>();
+    const readSpec: ReadSpec = (taskId) =>
+      specs.getOrInsertComputed(taskId, async () => findValue((await store.readSpecs([taskId], request))[0]));
     const errors = new Map<Wait, ReeveError>();
-    for (const [waiter, own] of groupByWaiter(waits.filter((wait) => this.#verdicts.get(wait) !== 'safe'))) {
+    const unsafe = waits.filter((wait) => this.#verdicts.get(wait) !== 'safe');
+    for (const [waiter, own] of Map.groupBy(unsafe, (wait) => wait.waiter)) {
+      if (waiter === undefined) continue;
       const awaited = own.map(({ taskId }) => taskId);
       const cleared = new Set(own.filter((wait) => this.#verdicts.has(wait)).map(({ taskId }) => taskId));
       const { deadlocks, mayDeadlock, blockedSince } = await checker.check(waiter, awaited, cleared);
@@ -47,29 +45,10 @@ export class DeadlockFinder<Wait extends TaskWait> {
   }
 }
 
-function groupByWaiter<Wait extends TaskWait>(waits: readonly Wait[]): ReadonlyMap<TaskId, readonly Wait[]> {
-  const groups = new Map<TaskId, Wait[]>();
-  for (const wait of waits) {
-    if (wait.waiter !== undefined && groups.get(wait.waiter)?.push(wait) === undefined) groups.set(wait.waiter, [wait]);
-  }
-  return groups;
-}
-
 type ReadSpec = (taskId: TaskId) => Promise<TaskSpec | undefined>;
 
-function cacheSpecs(store: TaskStore, request: ScanOptions['request']): ReadSpec {
-  const specs = new Map<TaskId, TaskSpec | undefined>();
-  return async (taskId) => {
-    if (!specs.has(taskId)) {
-      const [found] = await store.readSpecs([taskId], request);
-      specs.set(taskId, findValue(found));
-    }
-    return specs.get(taskId);
-  };
-}
-
 async function findCycle(
-  { taskId, origin }: TaskWait,
+  { taskId, origin }: Wait,
   waiter: TaskId,
   readSpec: ReadSpec,
 ): Promise<KeyDeadlock | undefined> {

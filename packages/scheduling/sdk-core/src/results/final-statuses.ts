@@ -32,12 +32,8 @@ export class FinalStatuses {
     this.#connection = connection;
     this.#layout = layout;
     this.#watches = new SingleWatches(connection, layout, this.#waits);
-    this.#follower = new StatusFollower({
-      connection,
-      layout,
-      waits: this.#waits,
-      onWasteful: () => this.#watchSingly(),
-    });
+    const onWasteful = () => this.#watchSingly();
+    this.#follower = new StatusFollower({ connection, layout, waits: this.#waits, onWasteful });
     this.#monitor = new WaitMonitor({ connection, layout, history, waits: this.#waits });
   }
 
@@ -108,13 +104,7 @@ export class FinalStatuses {
   }
 
   /** Waits until the task has finished or `call` has ended. */
-  async wait({
-    taskId,
-    origin,
-    waiter,
-    followsSubmit,
-    call,
-  }: WaitTarget & { readonly call: Call }): Promise<TaskStatus> {
+  async wait({ taskId, origin, waiter, followsSubmit }: WaitTarget, call: Call): Promise<TaskStatus> {
     const { promise, resolve, reject } = deferred<TaskStatus>();
     const wait = { taskId, origin, waiter, followsSubmit, resolve, reject };
     this.add(wait);

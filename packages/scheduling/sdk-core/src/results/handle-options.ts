@@ -1,5 +1,6 @@
 /* The options of the methods of a task handle, besides `signal` and `timeoutMs`. */
 import type { CallOptions } from '../connection/call.ts';
+import type { TokenOptions } from '../tokens/token-options.ts';
 import type { CancelOptions, RetryOptions, SignalOptions } from './task-handle.ts';
 
 /** Fails to compile unless `names` has every option. */
@@ -20,3 +21,4 @@ export const RETRY_OPTIONS = listOwn<RetryOptions>({
   newTaskId: 0,
 });
 export const SIGNAL_OPTIONS = listOwn<SignalOptions>({ id: 0, wait: 0, by: 0 });
+export const TOKEN_OPTIONS = listOwn<TokenOptions>({ streams: 0, signals: 0, cancel: 0, expires: 0, by: 0 });

@@ -4,6 +4,7 @@ import type { Layout, TaskId } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import type { PendingWaits } from './pending-waits.ts';
 
 /** The number of statuses per read. */
@@ -13,9 +14,7 @@ const EVENTS_PER_WATCH = 8;
 /** Unwanted events that are always tolerated: a client's own tasks may finish before it waits for them. */
 const UNWANTED_EVENTS_MIN = 1_000;
 
-export interface StatusFollowerOptions {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
+interface StatusFollowerOptions extends Session {
   readonly waits: PendingWaits;
   /** Called when the events of other tasks have cost more than a watch for each awaited task would. */
   readonly onWasteful: () => void;
@@ -135,12 +134,8 @@ export class StatusFollower {
 
   /** Removes the tasks before they are read, so that an event during the read queues them again. */
   #takeUnchecked(): readonly TaskId[] {
-    const taken: TaskId[] = [];
-    for (const taskId of this.#unchecked) {
-      if (taken.length === READ_BATCH) break;
-      taken.push(taskId);
-      this.#unchecked.delete(taskId);
-    }
+    const taken = this.#unchecked.values().take(READ_BATCH).toArray();
+    for (const taskId of taken) this.#unchecked.delete(taskId);
     return taken;
   }
 

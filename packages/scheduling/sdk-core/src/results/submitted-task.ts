@@ -4,7 +4,6 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import type { ArchivedRun } from '@reeve/task-index';
 import {
   type GuardedOptions,
-  readOpenWaits,
   type SendResult,
   SensitiveStore,
   SignalStore,
@@ -12,27 +11,18 @@ import {
   type TaskDescription,
   TaskStore,
 } from '@reeve/task-store';
-import {
-  type Canceller,
-  hasNestedReceivers,
-  type Layout,
-  type OpenWait,
-  SIGNAL_BYTES_MAX,
-  type TaskId,
-  type TaskStatus,
-  type WaitingReason,
-} from '@reeve/tasks';
+import { type Canceller, SIGNAL_BYTES_MAX, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { type EncryptedValue, isEncrypted } from '@reeve/tasks/encrypted';
 import { audited } from '../audit/audited.ts';
 import type { CallOptions } from '../connection/call.ts';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import { decryptBatch } from '../encryption/decrypt.ts';
 import { encryptSignal } from '../encryption/signals.ts';
 import { decryptEvents, decryptReport, decryptStatus } from '../encryption/tasks.ts';
 import { decryptPayload } from '../encryption/work.ts';
-import { refusedError, unknownStartError } from '../families/retry-errors.ts';
-import { parseRetryFlags } from '../families/retry-flags.ts';
+import { parseRetryFlags, refusedError, unknownStartError } from '../families/retry-errors.ts';
 import type { PlanRequest } from '../families/retry-planner.ts';
+import { nameSkippedUndos } from '../families/skipped-undos.ts';
 import { TaskRetrier } from '../families/task-retrier.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import {
@@ -66,14 +56,9 @@ import type { Submitter } from '../submit/submitter.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 import { readTokenKey, sealToken } from '../tokens/task-token.ts';
 import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
-import { getCodec } from '../values/connection-codec.ts';
-import { LargeValues } from '../values/large-values.ts';
-import { readPayload } from '../values/read-payload.ts';
+import { LargeValues, readPayload, withUploads } from '../values/large-values.ts';
 import { decodeEvent, decodeReport, decodeResult, decodeSteps, encodeSignalPayload } from '../values/stored-forms.ts';
-import { withUploads } from '../values/with-uploads.ts';
-import { explainRunning, omitAnsweredWaits } from '../waiting/explain-running.ts';
-import { explainTasks } from '../waiting/explain-tasks.ts';
-import type { NO_PRIMARY } from '../waiting/waiting-facts.ts';
+import { explainUnfinished } from '../waiting/explain-tasks.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import { CANCEL_OPTIONS, RETRY_OPTIONS, SIGNAL_OPTIONS } from './handle-options.ts';
 import { explainUnknownRow, readOnceRelayed } from './outbox-rows.ts';
@@ -100,9 +85,7 @@ type OutgoingSignal = Parameters<SignalStore['send']>[1];
 type RetryContext = Pick<PlanRequest, 'workflow' | 'isByParent'> & { readonly finishedUntil?: number | undefined };
 
 /** The state shared by all handles of one connection. */
-export interface HandleContext {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
+export interface HandleContext extends Session {
   readonly finalStatuses: FinalStatuses;
   /** Absent for the children of a running task, which stay in the tree. */
   readonly archive?: { readonly history: HistoryClient; readonly submitter: Submitter };
@@ -153,42 +136,33 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   async describe(given?: CallOptions): Promise<TaskReport> {
     const options = takeOptions(given, 'task.describe()');
     const found = await this.#describe(options);
-    const [open, reason] = await Promise.all([
-      this.#readWaits(found, options),
-      found.state === 'waiting' ? this.#explain(found, options) : this.#explainRunning(found, options),
-    ]);
-    const waits = reason?.code === 'awaiting_blob' && open.length > 0 ? await this.#omitAnswered(open, options) : open;
-    const status = found.status?.outcome === 'lost' && (await this.#nameSkippedUndos(found.status, options));
-    const report = {
-      ...found,
-      ...(status && { status }),
-      ...(reason && { reason }),
-      ...(waits.length > 0 && { waits }),
-    };
+    const { connection, layout } = this.#context;
+    const explain: TreeRead<object> = (client, request) => explainUnfinished(client, { layout, request }, found);
+    const report =
+      found.status === undefined
+        ? { ...found, ...(await connection.run(explain, options)) }
+        : { ...found, status: await this.#nameSkippedUndos(found.status, options) };
     const isPlain = found.spec.encryptionKeyId === undefined;
-    return decodeReport(this.#codec, isPlain ? report : await decryptReport(this.#context.connection, report));
+    return decodeReport(this.#codec, isPlain ? report : await decryptReport(connection, report));
   }
 
   get #codec(): ValueCodec {
-    return getCodec(this.#context.connection);
+    return this.#context.connection.codec;
   }
 
   async payload<Payload = unknown>(given?: CallOptions): Promise<Payload> {
     const options = takeOptions(given, 'task.payload()');
     const values = LargeValues.of(this.#context);
     const payload = await readPayload(await this.#describe(options), (blob) => values.load(blob, options));
-    return this.#codec.decode(
-      await decryptPayload(this.#context.connection.keyring, { payload }),
-      'payload',
-    ) as Payload;
+    return this.#codec.decode(await decryptPayload(values.keyring, { payload }), 'payload') as Payload;
   }
 
   /** The primary ends a lost task without reading its steps, so the stored error cannot name the undos that it has skipped. */
   async #nameSkippedUndos(status: TaskStatus, options?: CallOptions): Promise<TaskStatus> {
-    const { connection, layout } = this.#context;
-    const { withSkippedUndos } = await import('../families/skipped-undos.ts');
-    const lost = { taskId: this.taskId, status };
-    return connection.run((client, request) => withSkippedUndos({ client, layout }, lost, request), options);
+    const { outcome, error, finishedAt } = status;
+    if (outcome !== 'lost' || error === undefined) return status;
+    const lost = { taskId: this.taskId, error, finishedAt };
+    return { ...status, error: await nameSkippedUndos(this.#context, lost, options) };
   }
 
   /** Like `finished`, without downloading a large result. For Reeve's own processes. */
@@ -211,11 +185,11 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       call.check();
       const { finalStatuses } = this.#context;
       const status = await finalStatuses
-        .wait({ taskId: this.taskId, call, origin: this.#origin, waiter, followsSubmit: this.#followsSubmit })
+        .wait({ taskId: this.taskId, origin: this.#origin, waiter, followsSubmit: this.#followsSubmit }, call)
         .catch((error: unknown) => {
           const taskId = error instanceof ReeveError ? error.facts.joinedTaskId : undefined;
           if (taskId === undefined) throw error;
-          return finalStatuses.wait({ taskId, call, origin: 'joined', waiter });
+          return finalStatuses.wait({ taskId, origin: 'joined', waiter }, call);
         });
       const { connection } = this.#context;
       if (status.outcome === 'lost') return decryptStatus(connection, await this.#nameSkippedUndos(status, { signal }));
@@ -236,7 +210,7 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
 
   async cancel(given?: CancelOptions): Promise<void> {
     const options = takeOptions(given, 'task.cancel()', CANCEL_OPTIONS);
-    return this.#audited('cancel', options?.by, () => this.cancelAs('operator', options));
+    return this.#audited('cancel', options.by, () => this.cancelAs('operator', options));
   }
 
   async cancelAs(canceller: Canceller, { by, reason, force, cascade, ...options }: CancelOptions = {}): Promise<void> {
@@ -290,10 +264,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
 
   /** Like `retry`, with a corrected definition of a workflow, on behalf of the task's parent, or for one run only. */
   async retryWith(context: RetryContext, given?: RetryOptions): Promise<RetryResult> {
-    const { taskId, reopen, discard, kept } = await this.#rerun(
-      context,
-      takeOptions(given, 'task.retry()', RETRY_OPTIONS),
-    );
+    const options = takeOptions(given, 'task.retry()', RETRY_OPTIONS);
+    const { taskId, reopen, discard, kept } = await this.#rerun(context, options);
     return { taskId, reopen, discard, kept };
   }
 
@@ -302,9 +274,8 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
   }
 
   #audited<T>(verb: 'cancel' | 'start' | 'retry', by: string | undefined, change: () => Promise<T>): Promise<T> {
-    const { connection, layout } = this.#context;
     const call = { action: `task.${verb}`, call: `task.${verb}()`, object: `task:${this.taskId}`, by } as const;
-    return audited({ connection, root: layout.root }, call, change);
+    return audited(this.#context, call, change);
   }
 
   #rerun(
@@ -530,39 +501,6 @@ export class SubmittedTask<Result = unknown> implements ShareableTaskHandle<Resu
       { signal, timeoutMs },
     );
     throw explained ?? error;
-  }
-
-  async #readWaits(
-    { spec, status, retry, assignment }: TaskDescription,
-    options?: CallOptions,
-  ): Promise<readonly OpenWait[]> {
-    const isAsleep =
-      assignment === undefined && retry?.suspended !== undefined && retry.suspended.signals === undefined;
-    if (status !== undefined || (assignment ?? retry) === undefined) return [];
-    if (isAsleep && !hasNestedReceivers(spec.work)) return [];
-    const { connection, layout } = this.#context;
-    const target = { layout, taskId: this.taskId, spec };
-    return connection.run((client, request) => readOpenWaits(client, target, request), options);
-  }
-
-  #explain(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | typeof NO_PRIMARY> {
-    const { connection, layout } = this.#context;
-    return connection.run(async (client, request) => {
-      const [reason] = await explainTasks(client, { layout, request }, [task]);
-      return reason as WaitingReason | typeof NO_PRIMARY;
-    }, options);
-  }
-
-  async #explainRunning(task: TaskDescription, options?: CallOptions): Promise<WaitingReason | undefined> {
-    if (task.state !== 'running') return undefined;
-    const { connection, layout } = this.#context;
-    return connection.run((client, request) => explainRunning(client, { layout, request }, task), options);
-  }
-
-  #omitAnswered(waits: readonly OpenWait[], options?: CallOptions): Promise<readonly OpenWait[]> {
-    const { connection, layout } = this.#context;
-    const task = { taskId: this.taskId, waits };
-    return connection.run((client, request) => omitAnsweredWaits(client, { layout, request }, task), options);
   }
 
   #change<T>(

@@ -3,6 +3,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { existAll, readOutboxes, readOutboxJoins } from '@reeve/task-store';
 import { bucketOf, type Layout, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import type { HistoryClient } from '../history/history-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { DeadlockFinder } from './deadlocks.ts';
@@ -15,9 +16,7 @@ const INTERVAL_TICKS_MAX = 30;
 /** How long a task that this connection has never seen may take to appear. */
 const GRACE_TICKS = 10;
 
-export interface WaitMonitorOptions {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
+interface WaitMonitorOptions extends Session {
   readonly history: HistoryClient | undefined;
   readonly waits: PendingWaits;
 }
@@ -41,7 +40,7 @@ export class WaitMonitor {
   readonly #history: HistoryClient | undefined;
   readonly #waits: PendingWaits;
   readonly #progress = new WeakMap<Wait, Progress>();
-  readonly #deadlocks = new DeadlockFinder<Wait>();
+  readonly #deadlocks = new DeadlockFinder();
   #isTicking = false;
 
   constructor({ connection, layout, history, waits }: WaitMonitorOptions) {

@@ -1,22 +1,25 @@
-import { codeOf, messageOf } from '@reeve/base';
+import { codeOf, fallBackOn, messageOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Changes, PublishOptions } from '@reeve/configuration';
 import { BACKLOGS, configPath, type Layout, PAUSABLE_BYTES_MAX, type QueuePause, toPauseKey } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument } from '../submit/argument-checks.ts';
 import { requireIntendedTarget } from '../submit/request-names.ts';
 
-/** The queue to change, and the author of the change. */
-export interface QueueChange extends RequestOptions {
-  readonly queue: string;
+export interface AuthoredChange extends RequestOptions {
+  /** The author, for the configuration history. */
   readonly by: string;
+}
+
+export interface QueueChange extends AuthoredChange {
+  readonly queue: string;
 }
 
 /** A queue or a handler. */
 export type Pausable = { readonly queue: string } | { readonly handler: string };
 
-/** The queue or handler to pause or resume, and the author of the change. */
-export interface PauseChange extends RequestOptions {
+interface PauseChange extends AuthoredChange {
   readonly of: Pausable;
-  readonly by: string;
 }
 
 /**
@@ -29,9 +32,8 @@ export async function pauseTasks(
   { of, by, reason, ...request }: PauseChange & { readonly reason?: string | undefined },
 ): Promise<QueuePause> {
   const pause = { since: Date.now(), by, ...(reason !== undefined && { reason }) };
-  const publish = await createPublisher(client, layout, by);
   const comment = reason === undefined ? {} : { comment: reason };
-  await publish({ set: { [pauseKey(of)]: pause } }, { ...comment, ...request });
+  await publish(client, layout, { change: { set: { [pauseKey(of)]: pause } }, by, ...comment, ...request });
   return pause;
 }
 
@@ -41,14 +43,14 @@ export async function resumeTasks(
   layout: Layout,
   { of, ...change }: PauseChange,
 ): Promise<'resumed' | 'was not paused'> {
-  return (await removeSetting(client, layout, { key: pauseKey(of), ...change })) ? 'resumed' : 'was not paused';
+  return (await removeSettings(client, layout, { keys: [pauseKey(of)], ...change })) ? 'resumed' : 'was not paused';
 }
 
 /** Sets a per-key concurrency limit. `setting` is the config key of the limit. */
 export async function limitKeys(
   client: Coordination,
   layout: Layout,
-  { name, setting, limit, ...change }: Omit<QueueChange, 'queue'> & KeysLimit,
+  { name, setting, limit, ...change }: AuthoredChange & KeysLimit,
 ): Promise<void> {
   if (limit !== 'none') requireIntendedTarget({ kind: 'key', name });
   await setSetting(client, layout, { key: setting, value: limit, ...change });
@@ -76,56 +78,45 @@ export async function updateQueue(
     await setSetting(client, layout, { key: `${BACKLOGS}/${queue}`, value: maxBacklog, ...change });
 }
 
-interface KeyChange extends Omit<QueueChange, 'queue'> {
-  readonly key: string;
-}
-
 /** Sets a config key; `none` removes it. */
 export async function setSetting(
   client: Coordination,
   layout: Layout,
-  { value, ...change }: KeyChange & { readonly value: number | 'none' },
+  { key, value, ...request }: AuthoredChange & { readonly key: string; readonly value: number | 'none' },
 ): Promise<void> {
-  if (value === 'none') return void (await removeSetting(client, layout, change));
-  const { key, by, ...request } = change;
-  await (await createPublisher(client, layout, by))({ set: { [key]: value } }, request);
+  if (value === 'none') await removeSettings(client, layout, { keys: [key], ...request });
+  else await publish(client, layout, { change: { set: { [key]: value } }, ...request });
 }
 
-/** Removes a config key, and returns whether it existed. */
-export async function removeSetting(
+/** Removes config keys, and returns whether they existed. */
+export function removeSettings(
   client: Coordination,
   layout: Layout,
-  { key, by, ...request }: KeyChange,
+  { keys, ...request }: AuthoredChange & { readonly keys: readonly string[] },
 ): Promise<boolean> {
-  const publish = await createPublisher(client, layout, by);
-  try {
-    await publish({ remove: [key] }, request);
-    return true;
-  } catch (error) {
-    if (codeOf(error) === 'key_unknown') return false;
-    throw error;
-  }
+  const removal = publish(client, layout, { change: { remove: keys }, ...request });
+  return removal.then(() => true, fallBackOn('key_unknown', false));
 }
 
-/** Returns a function that publishes changes of Reeve's own configuration. */
-export async function createPublisher(client: Coordination, layout: Layout, author: string) {
+/** Publishes a change of Reeve's own configuration. */
+export async function publish(
+  client: Coordination,
+  layout: Layout,
+  { change, by, ...options }: AuthoredChange & PublishOptions & { readonly change: Changes },
+): Promise<void> {
   const { ConfigPublisher } = await import('@reeve/configuration');
-  const publisher = new ConfigPublisher(client, { path: configPath(layout.root), author });
-  return async (...change: Parameters<typeof publisher.publish>) => {
-    try {
-      await publisher.publish(...change);
-    } catch (error) {
-      if (codeOf(error) !== 'key_invalid') throw error;
-      // Some queue names, such as "..", are not valid config keys.
-      throw new ReeveError({ code: 'invalid_argument' }, messageOf(error), { cause: error });
-    }
-  };
+  try {
+    await new ConfigPublisher(client, { path: configPath(layout.root), author: by }).publish(change, options);
+  } catch (error) {
+    if (codeOf(error) !== 'key_invalid') throw error;
+    // Some queue names, such as "..", are not valid config keys.
+    throw new ReeveError({ code: 'invalid_argument' }, messageOf(error), { cause: error });
+  }
 }
 
 /** @throws ReeveError `invalid_argument` */
 function pauseKey(of: Pausable): string {
   if ('queue' in of) return `pauses/${of.queue}`;
   if (Buffer.byteLength(of.handler) <= PAUSABLE_BYTES_MAX) return toPauseKey(of.handler);
-  const message = `Cannot pause a handler whose name is longer than ${PAUSABLE_BYTES_MAX} bytes.`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(`Cannot pause a handler whose name is longer than ${PAUSABLE_BYTES_MAX} bytes.`);
 }

@@ -20,7 +20,7 @@ import {
 } from '@reeve/tasks';
 import { invalidArgument, quoteValue } from '../submit/argument-checks.ts';
 import { requireIntendedTarget } from '../submit/request-names.ts';
-import { createPublisher } from './queue-changes.ts';
+import { type AuthoredChange, publish } from './queue-changes.ts';
 
 /** How often a checked change is tried while others change the same limit. */
 const TRIES_MAX = 5;
@@ -39,10 +39,8 @@ export interface RateLimit {
   readonly burst: number;
 }
 
-/** The rate limit to change, and the author of the change. */
-export interface RateChange extends RequestOptions {
+export interface RateChange extends AuthoredChange {
   readonly target: RateTarget;
-  readonly by: string;
   /** Throws to refuse the change. It sees the limits that the change replaces. */
   readonly check?: (current: RateLimits) => void;
 }
@@ -165,9 +163,9 @@ async function replaceOwnSettings(
     check?.(await readRateLimits(client, layout, request));
     const versions = [...Object.keys(set).map((key) => [key, 0]), ...own.map(({ key, version }) => [key, version])];
     const remove = own.map(({ key }) => key).filter((key) => !(key in set));
-    const publish = await createPublisher(client, layout, by);
+    const expected = check && Object.fromEntries(versions);
     try {
-      await publish({ set, remove }, { ...request, expected: check && Object.fromEntries(versions) });
+      await publish(client, layout, { ...request, change: { set, remove }, by, expected });
       return true;
     } catch (error) {
       if (codeOf(error) !== 'version_conflict' || tries === TRIES_MAX) throw error;

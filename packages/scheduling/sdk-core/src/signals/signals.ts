@@ -4,11 +4,9 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { readJournal, type SendResult, type SignalSender, SignalStore, TaskStore } from '@reeve/task-store';
 import {
   type BareRefusal,
-  isSignalName,
   type Layout,
   type ReceivedSignal,
   SIGNAL_AUDIT_BACKLOG_MAX,
-  SIGNAL_NAME_RULE,
   SIGNALS_PENDING_MAX,
   type TaskId,
   type TaskStatus,
@@ -19,7 +17,7 @@ import { toKeyMismatchError, toWrongKeyError } from '../encryption/signals.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { SignalOptions, TaskSteps } from '../results/task-handle.ts';
 import { unknownTaskError } from '../results/task-result.ts';
-import { invalidArgument, quoteValue, requireText } from '../submit/argument-checks.ts';
+import { invalidArgument, quoteValue, requireSignalName, requireText } from '../submit/argument-checks.ts';
 
 const ID_LENGTH_MAX = 256;
 const WAITS_QUOTED_MAX = 5;
@@ -52,9 +50,7 @@ export function findRequestId(options: SignalOptions): string | undefined {
 
 /** Validates a signal whose payload is a stored form, and gives it an id if it has none. @throws ReeveError `invalid_argument` */
 export function parseSignal(name: unknown, payload: unknown, id: unknown): ReceivedSignal & { readonly id: string } {
-  if (!isSignalName(name)) {
-    throw invalidArgument(`Invalid signal name ${quoteValue(name)}: expected ${SIGNAL_NAME_RULE}, such as "approve".`);
-  }
+  requireSignalName(name);
   requireText(id, 'id');
   if (typeof id === 'string' && (id === '' || id.length > ID_LENGTH_MAX)) {
     throw invalidArgument(`The signal \`id\` must have 1 to ${ID_LENGTH_MAX} characters; got ${id.length}.`);

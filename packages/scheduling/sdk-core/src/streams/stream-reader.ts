@@ -4,7 +4,6 @@ import { decodeStatusEvent, readAll, StreamStore, toSpecResult, unwrapRecord } f
 import {
   isWorkflow,
   LAST_EVENT_SUFFIX,
-  type Layout,
   listStreamEvents,
   type OpenWait,
   STREAM_START,
@@ -17,17 +16,14 @@ import {
 } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { checkEventOptions } from './event-options.ts';
-import { readBatched } from './read-batcher.ts';
 import { StateFollower } from './state-follower.ts';
 import type { FollowedEvent, StateEventOptions, TaskEvent } from './stream-types.ts';
 import { WaitFollower } from './wait-follower.ts';
 
-export interface StreamSource {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
+export interface StreamSource extends Session {
   readonly taskId: TaskId;
   /** Binds the reader to one task among those that have had this id. Default: the first that it sees. */
   readonly submittedAt?: number | undefined;
@@ -258,4 +254,30 @@ export function expiredError(taskId: TaskId, status: TaskStatus | undefined): Re
   const advice = 'Streams are not archived. To read them later, give the task a longer `retain`.';
   const message = `Task ${taskId} was deleted or archived, and its streams are gone.`;
   return new ReeveError({ code: 'stream_expired', taskId, ...(status && { status }), advice }, message);
+}
+
+interface Batch {
+  readonly indexByPath: Map<string, number>;
+  readonly results: Promise<readonly ReadResult[]>;
+}
+
+const openBatches = new WeakMap<Coordination, Batch>();
+
+/** Reads a znode together with the others of this turn of the event loop. One write of a worker wakes many readers. */
+async function readBatched(client: Coordination, path: string): Promise<ReadResult | undefined> {
+  const { indexByPath, results } = openBatches.get(client) ?? openBatch(client);
+  const index = indexByPath.get(path) ?? indexByPath.size;
+  indexByPath.set(path, index);
+  return (await results)[index];
+}
+
+function openBatch(client: Coordination): Batch {
+  const indexByPath = new Map<string, number>();
+  const results = new Promise((resolve) => setImmediate(resolve)).then(() => {
+    openBatches.delete(client);
+    return readAll(client, [...indexByPath.keys()]);
+  });
+  const batch = { indexByPath, results };
+  openBatches.set(client, batch);
+  return batch;
 }

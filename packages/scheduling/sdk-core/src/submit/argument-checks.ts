@@ -1,6 +1,7 @@
 /** Runtime checks for JavaScript callers. They reject values that would otherwise be misread or ignored. */
+
 import { copyArgument, quoteValue } from '@reeve/base';
-import { CANCEL_REASON_MAX, isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
+import { CANCEL_REASON_MAX, isQueueName, isSignalName, QUEUE_NAME_RULE, SIGNAL_NAME_RULE } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
 /** @throws ReeveError `invalid_argument` unless it is a number of milliseconds */
@@ -42,6 +43,19 @@ export function requireBoolean(value: unknown, name: string): void {
   throw invalidArgument(`\`${name}\` must be true or false; got ${quoteValue(value)}.`);
 }
 
+/** @throws ReeveError `invalid_argument` unless the value is one of the choices or undefined */
+export function requireChoice(value: unknown, name: string, choices: readonly string[]): void {
+  if (value === undefined || choices.includes(value as string)) return;
+  const expected = choices.map((choice) => quoteValue(choice)).join(' or ');
+  throw invalidArgument(`\`${name}\` must be ${expected}, or be left out; got ${quoteValue(value)}.`);
+}
+
+/** @throws ReeveError `invalid_argument` unless the value is a signal name */
+export function requireSignalName(name: unknown): asserts name is string {
+  if (isSignalName(name)) return;
+  throw invalidArgument(`Invalid signal name ${quoteValue(name)}: expected ${SIGNAL_NAME_RULE}, such as "approve".`);
+}
+
 /** @throws ReeveError `invalid_argument` unless the value is an object */
 export function requireOptions(value: unknown, advice: string): void {
   if (typeof value === 'object' && value !== null) return;
@@ -79,6 +93,38 @@ export function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Nam
   const trimmed = typeof text === 'string' ? text.trim() : '';
   if (trimmed === '') return {};
   if (trimmed.length <= CANCEL_REASON_MAX) return { [name]: trimmed } as { [N in Name]: string };
-  const message = `\`${name}\` has ${trimmed.length} characters; the maximum is ${CANCEL_REASON_MAX}.`;
-  throw new ReeveError({ code: 'invalid_argument' }, message);
+  throw invalidArgument(`\`${name}\` has ${trimmed.length} characters; the maximum is ${CANCEL_REASON_MAX}.`);
+}
+
+/** Refuses a task, which is then not submitted. */
+export function invalid(message: string, advice?: string): ReeveError {
+  return new ReeveError({ code: 'invalid_task', ...(advice === undefined ? {} : { advice }) }, message);
+}
+
+/** Adds the position of its request to an `invalid_task` error, unless that is the only request. */
+export function withRequestIndex(error: unknown, requests: unknown, index: number): unknown {
+  const isAlone = Array.isArray(requests) && requests.length === 1;
+  if (isAlone || !(error instanceof ReeveError) || error.code !== 'invalid_task') return error;
+  return new ReeveError({ ...error.facts, index }, `Request at index ${index}: ${error.message}`, { cause: error });
+}
+
+/** Converts each request before it pulls the next, which may be the same object. An error names its request. */
+export function mapRequests<Request, T>(requests: Iterable<Request>, convert: (request: Request) => T): T[] {
+  return Array.from(requests, (request, index) => {
+    try {
+      return convert(request);
+    } catch (error) {
+      throw withRequestIndex(error, requests, index);
+    }
+  });
+}
+
+/** Returns `value` if it is an integer within the bounds. @throws ReeveError `invalid_task` */
+export function within(
+  value: number,
+  bounds: { readonly name: string; readonly min: number; readonly max: number },
+): number {
+  const { name, min, max } = bounds;
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw invalid(`\`${name}\` must be an integer between ${min} and ${max}; got ${quoteValue(value)}.`);
 }

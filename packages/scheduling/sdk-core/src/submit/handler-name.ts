@@ -3,7 +3,7 @@ import { isDurable } from '../handlers/durable-mark.ts';
 import type { NamedHandler } from '../handlers/handler.ts';
 import type { Schema } from '../handlers/schema.ts';
 import { checkPayload } from '../handlers/schema-output.ts';
-import { invalid } from './invalid-task.ts';
+import { invalid } from './argument-checks.ts';
 
 /** Any handler that can be submitted by reference. */
 export type AnyNamedHandler = NamedHandler<unknown, unknown, unknown>;

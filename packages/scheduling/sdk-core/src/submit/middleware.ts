@@ -1,11 +1,9 @@
 import { copyArgument, type Deferred, deferred, toTemporalText } from '@reeve/base';
 import { SPEC_DEFAULTS } from '@reeve/tasks';
 import { resolveOptions } from '../options/resolve-options.ts';
-import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
-import { quoteValue } from './argument-checks.ts';
+import { invalidArgument, quoteValue, withRequestIndex } from './argument-checks.ts';
 import { checkTask } from './check-task.ts';
-import { withRequestIndex } from './invalid-task.ts';
 import type { CommandRequest, HandlerRequest, TaskRequest } from './task-request.ts';
 
 type Fields = HandlerRequest & CommandRequest;
@@ -34,25 +32,23 @@ export type SubmitMiddleware = (context: SubmitContext, next: () => Promise<Task
 /** @throws ReeveError `invalid_argument` unless the value is an array of functions */
 export function requireMiddleware(value: unknown): void {
   if (Array.isArray(value) && value.every((one) => typeof one === 'function')) return;
-  throw new ReeveError(
-    { code: 'invalid_argument', advice: 'Example: middleware: [async (task, next) => next()].' },
-    `\`middleware\` must be an array of functions; got ${quoteValue(value)}.`,
-  );
+  const advice = 'Example: middleware: [async (task, next) => next()].';
+  throw invalidArgument(`\`middleware\` must be an array of functions; got ${quoteValue(value)}.`, { advice });
 }
 
 /** Runs the middleware around `send`, the first one outermost. A middleware cannot hide that the submit failed. */
-export function submitThrough(
+export function submitThrough<Handle extends TaskHandle>(
   middleware: readonly SubmitMiddleware[],
   request: TaskRequest,
-  send: (request: TaskRequest) => Promise<TaskHandle>,
+  send: (request: TaskRequest) => Promise<Handle>,
   emit?: { readonly event: string },
-): Promise<TaskHandle> {
+): Promise<Handle> {
   const context = { ...resolveOptions(copyArgument(request)), ...emit, queue: request.queue ?? SPEC_DEFAULTS.queue };
   replaceTemporalValues(context);
-  const run = async (index: number): Promise<TaskHandle> => {
+  const run = async (index: number): Promise<Handle> => {
     const current = middleware[index];
     if (current === undefined) return send({ ...context } as TaskRequest);
-    let result: Promise<TaskHandle> | undefined;
+    let result: Promise<Handle> | undefined;
     await current(context, () => {
       result = run(index + 1);
       // The rejection is returned below, even if the middleware does not await it.
@@ -60,10 +56,8 @@ export function submitThrough(
       return result;
     });
     if (result !== undefined) return result;
-    throw new ReeveError(
-      { code: 'invalid_argument', advice: 'Return next(), or throw to reject the task.' },
-      `Submit middleware ${index + 1} returned without calling next(), so the task was not submitted.`,
-    );
+    const message = `Submit middleware ${index + 1} returned without calling next(), so the task was not submitted.`;
+    throw invalidArgument(message, { advice: 'Return next(), or throw to reject the task.' });
   };
   return run(0);
 }

@@ -1,6 +1,5 @@
 import { BLANKS_ADVICE, hasStrayBlank, type RateTarget } from '@reeve/tasks';
-import { invalidArgument, quoteValue } from './argument-checks.ts';
-import { invalid } from './invalid-task.ts';
+import { invalid, invalidArgument, quoteValue } from './argument-checks.ts';
 import type { HandlerRequest, TaskRequest } from './task-request.ts';
 
 /**

@@ -2,14 +2,10 @@ import { OnceStore, RerunStore } from '@reeve/task-store';
 import type { Layout, NewTask, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { PreparedTask } from './build-task.ts';
 import type { Placed } from './unique-submitter.ts';
 
-export interface MarkedTask extends NewTask {
-  /** For a child, its counterparts from earlier runs of its parent. */
-  readonly replaces?: readonly TaskId[] | undefined;
-}
-
-export function isRerun({ spec, replaces }: MarkedTask): boolean {
+export function isRerun({ spec, replaces }: PreparedTask): boolean {
   return (spec.retryOf ?? replaces) !== undefined;
 }
 
@@ -35,9 +31,9 @@ export class RetryMarkers {
     for (const parent of new Set(parents)) await this.#markAncestors(parent);
   }
 
-  async markOriginals(tasks: readonly MarkedTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
+  async markOriginals(tasks: readonly PreparedTask[], placed: readonly Placed[], options: CallOptions): Promise<void> {
     const reruns = placed.flatMap(({ taskId }, at) => {
-      const { spec, replaces = [] } = tasks[at] as MarkedTask;
+      const { spec, replaces = [] } = tasks[at] as PreparedTask;
       const originals = spec.retryOf === undefined ? replaces : [spec.retryOf, ...replaces];
       return originals.filter((original) => original !== taskId).map((original) => ({ taskId, original }));
     });
@@ -49,12 +45,10 @@ export class RetryMarkers {
   }
 
   #markAncestors(parent: TaskId): Promise<void> {
-    const marking =
-      this.#marking.get(parent) ??
+    return this.#marking.getOrInsertComputed(parent, () =>
       this.#connection
-        .run((client, request) => new OnceStore(client, this.#layout).markAncestors(parent, 'submit', request), {})
-        .finally(() => this.#marking.delete(parent));
-    this.#marking.set(parent, marking);
-    return marking;
+        .run((client, request) => new OnceStore(client, this.#layout).markAncestors(parent, 'submit', request))
+        .finally(() => this.#marking.delete(parent)),
+    );
   }
 }

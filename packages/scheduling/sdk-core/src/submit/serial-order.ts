@@ -3,14 +3,8 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { hasSerialKey, isSerialKey, type NewTask } from '@reeve/tasks';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { ReeveError } from '../reeve-error.ts';
-
-interface OrderedTask extends NewTask {
-  /** Once this is aborted, no first write of the task begins. */
-  readonly abandoned?: AbortSignal;
-  /** The signal that goes with the task. */
-  readonly sent?: unknown;
-}
+import { attemptEndedError } from '../results/task-result.ts';
+import type { PreparedTask } from './build-task.ts';
 
 /** One try of an operation of `ReconnectingClient`. */
 interface Try {
@@ -49,7 +43,7 @@ export class SerialOrder {
   }
 
   /** @param submit must write through its turn. It gets none if the tasks have no serial key. */
-  run<T>(tasks: readonly OrderedTask[], submit: (turn?: Turn) => Promise<T>): Promise<T> {
+  run<T>(tasks: readonly PreparedTask[], submit: (turn?: Turn) => Promise<T>): Promise<T> {
     if (!tasks.some(({ spec }) => hasSerialKey(spec))) return submit();
     const keys = new Set(tasks.flatMap(({ spec }) => spec.keys?.filter(isSerialKey) ?? []));
     const lines = [...keys].map((key) => this.#openLine(key));
@@ -77,7 +71,7 @@ export class Turn {
   #isSent = false;
   #wake: (() => void) | undefined;
 
-  constructor(connection: ReconnectingClient, lines: readonly Line[], tasks: readonly OrderedTask[]) {
+  constructor(connection: ReconnectingClient, lines: readonly Line[], tasks: readonly PreparedTask[]) {
     this.#connection = connection;
     this.#isPipelined = tasks.length === 1 && tasks[0]?.sent === undefined;
     this.#abandoned = tasks[0]?.abandoned;
@@ -100,7 +94,7 @@ export class Turn {
         this.#connection.outage ?? { what: 'its last try was waiting for an earlier submit with the same serial key' },
       );
     }
-    if (this.#abandoned?.aborted) throw new ReeveError({ code: 'aborted' }, 'The attempt of the parent has ended.');
+    if (this.#abandoned?.aborted) throw attemptEndedError();
     this.#abandoned = undefined;
     try {
       // The session may have been replaced during the wait.
@@ -149,4 +143,25 @@ export class Turn {
       }
     }
   }
+}
+
+/**
+ * Numbers the serial tasks, and splits the list into groups that must be written one after another. Within a group, tasks
+ * with and without a unique key are written in separate transactions, and commit order decides which serial task runs
+ * first. So a group has only one of the two kinds for each serial key.
+ */
+export function groupInOrder<Task extends NewTask>(tasks: readonly Task[]): readonly (readonly Task[])[] {
+  const groups: Task[][] = [[]];
+  const isUniqueByKey = new Map<string, boolean>();
+  for (const [position, task] of tasks.entries()) {
+    const keys = task.spec.keys?.filter(isSerialKey) ?? [];
+    const isUnique = task.spec.unique !== undefined;
+    if (keys.some((key) => isUniqueByKey.get(key) === !isUnique)) {
+      groups.push([]);
+      isUniqueByKey.clear();
+    }
+    for (const key of keys) isUniqueByKey.set(key, isUnique);
+    groups.at(-1)?.push(keys.length > 0 ? { ...task, spec: { position, ...task.spec } } : task);
+  }
+  return groups;
 }

@@ -1,18 +1,17 @@
-import { type Backoff, backoffMs, measureJson } from '@reeve/base';
+import { backoffMs, measureJson } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type SignalledSubmit, type SignalSender, submitWithSignal } from '@reeve/task-store';
-import { type Layout, type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { type NewTask, SIGNAL_BYTES_MAX } from '@reeve/tasks';
+import type { Session } from '../connection/session-access.ts';
 import { toKeyMismatchError, toWrongKeyError } from '../encryption/signals.ts';
 import { requireKnownOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { findSender, parseSignal, toRefusal } from '../signals/signals.ts';
-import { shortText } from './argument-checks.ts';
-import { invalid } from './invalid-task.ts';
-import { requireSignallable } from './signallable.ts';
+import { invalid, shortText } from './argument-checks.ts';
+import type { PreparedTask } from './build-task.ts';
 import { encodeTask } from './task-writer.ts';
-import type { UniqueThen } from './unique-options.ts';
-import { type OrderedCallOptions, type Placed, toSubscription } from './unique-submitter.ts';
+import { requireSignallable } from './unique-options.ts';
+import { CONTENTION, type OrderedCallOptions, type Placed, toSubscription } from './unique-submitter.ts';
 
 /** A signal for the task that holds the submit's `unique` key, or else for the new task. */
 export interface SubmitSignal {
@@ -25,20 +24,14 @@ export interface SubmitSignal {
   readonly by?: string;
 }
 
-interface OwnTask extends NewTask {
-  readonly id: 'given' | 'derived' | 'made';
-  readonly ifTaken: UniqueThen;
-}
-
 /** What `parseSubmitSignal` makes of the option. */
 export type ParsedSignal = Pick<SignalledSubmit, 'signal' | 'sender' | 'isRepeatable'>;
 
-const CONTENTION: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 /** A submit waits this long for a primary to pass on the signals that the last holder has left, and then overtakes them. */
 const FORWARD_WAIT_MS = 5_000;
 
 /** @throws ReeveError `invalid_task`, `invalid_argument` */
-export function parseSubmitSignal(given: SubmitSignal, task: OwnTask): ParsedSignal {
+export function parseSubmitSignal(given: SubmitSignal, task: PreparedTask): ParsedSignal {
   requireKnownOptions(given, { of: 'the signal of a submit', known: ['name', 'payload', 'id', 'by'] });
   const { taskId, spec, ifTaken } = task;
   requireSignallable(spec, ifTaken);
@@ -59,7 +52,7 @@ function requireSmall(what: string, bytes: number): void {
 
 /** Signals the holder of the task's key, or submits the task with the signal pending. */
 export async function submitSignalled(
-  { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
+  { connection, layout }: Session,
   task: NewTask & ParsedSignal,
   options: OrderedCallOptions,
 ): Promise<Placed> {

@@ -2,7 +2,7 @@ import { copyArgument, messageOf } from '@reeve/base';
 import type { ValueCodec } from '@reeve/base/values';
 import { isEncrypted, isWorkflow, SerializedValue } from '@reeve/tasks';
 import { encodePayload } from '../values/stored-forms.ts';
-import { invalid } from './invalid-task.ts';
+import { invalid } from './argument-checks.ts';
 import type { HandlerRequest, TaskRequest } from './task-request.ts';
 
 /** A shorter payload is encoded faster as a part of its record. */

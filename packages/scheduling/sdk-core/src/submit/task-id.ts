@@ -1,7 +1,6 @@
 import { v7 } from '@reeve/base/uuid';
 import { isTaskId, type TaskId } from '@reeve/tasks';
-import { quoteValue } from './argument-checks.ts';
-import { invalid } from './invalid-task.ts';
+import { invalid, quoteValue } from './argument-checks.ts';
 
 /** Generates a task id: a UUIDv7, so ids sort by creation time, also within one millisecond. */
 export function newTaskId(): TaskId {

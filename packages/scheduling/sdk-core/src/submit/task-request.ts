@@ -1,20 +1,27 @@
 import { copyArgument, DURATION_MS_MAX, findTimeAdvice } from '@reeve/base';
 import {
   FAIRNESS_KEY_RULE,
+  findNamedKeys,
   hasDeadline,
   isFairnessKey,
   isLabel,
   isLimitKey,
   isQueueName,
   isTag,
+  isWorkflow,
   KEYS_MAX,
   LABEL_RULE,
   LABELS_MAX,
   LIMIT_KEY_RULE,
   listExplicitOptions,
   MEMORY_MB_MAX,
+  NEEDS_MAX,
+  NOTIFY_URL_MAX,
+  omitZeros,
   PRIORITY_MAX,
+  parseGivenResources,
   QUEUE_NAME_RULE,
+  RATE_AMOUNT_MAX,
   RETRIES_MAX,
   type RetryPolicy,
   SPEC_DEFAULTS,
@@ -26,19 +33,17 @@ import {
   validateSpec,
   type Work,
 } from '@reeve/tasks';
+import { findPathProblem } from '@reeve/tasks/sensitive';
 import { requireKeyId } from '../encryption/keyring.ts';
-import { parseCost } from '../options/cost.ts';
 import { withDebounce } from '../options/debounce.ts';
 import { isFanOut, parseShard, toFanOutRequest } from '../options/fan-out.ts';
 import { withKeepOrder } from '../options/keep-order.ts';
-import { parseNeeds } from '../options/needs.ts';
 import { resolveOptions, WORK_FIELDS } from '../options/resolve-options.ts';
 import { parseRetain } from '../options/retain.ts';
-import { parseSensitive } from '../options/sensitive.ts';
-import type { SubmitOptions } from '../options/submit-options.ts';
-import { quoteValue } from './argument-checks.ts';
-import { invalid, within } from './invalid-task.ts';
-import { parseNotify } from './notify-url.ts';
+import type { SubmitOptions, TaskOptions } from '../options/submit-options.ts';
+import type { TemporalOptions } from '../options/temporal-types.ts';
+import { invalid, quoteValue, within } from './argument-checks.ts';
+import type { SubmitSignal } from './signal-submitter.ts';
 import { taskIdOf } from './task-id.ts';
 import { DATE_MS_MAX, toTimestamp } from './timestamp.ts';
 import { parseUnique } from './unique-options.ts';
@@ -209,8 +214,12 @@ function parseWork(task: TaskRequest): Work {
 
 /** Drops undefined variables, as in `{ ...process.env, DEBUG: undefined }`. */
 function parseEnv(env: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  const isPlain = typeof env === 'object' && env !== null && !(Symbol.iterator in env);
-  return isPlain ? Object.fromEntries(Object.entries(env).filter(([, value]) => value !== undefined)) : env;
+  return isDictionary(env) ? Object.fromEntries(Object.entries(env).filter(([, value]) => value !== undefined)) : env;
+}
+
+/** Whether `Object.entries` lists the content of a value, which it does not for an array or a map. */
+function isDictionary(value: unknown): boolean {
+  return typeof value === 'object' && value !== null && !(Symbol.iterator in value);
 }
 
 function parseQueue(queue: string): string {
@@ -237,16 +246,13 @@ function parseDemands({ on, memoryMb }: TaskRequest): Pick<TaskSpec, 'on' | 'mem
 }
 
 function parseLabels(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'> {
-  if (typeof on !== 'object' || on === null || Symbol.iterator in on)
+  if (!isDictionary(on))
     throw invalid(`on must be an object of labels; got ${quoteValue(on)}.`, "Example: { zone: 'a' }.");
   // Sorted, so that tasks with the same labels share a ready queue.
   const labels = Object.entries(on).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const invalidItem = labels.find(([name, value]) => !isLabel(name, value));
-  if (invalidItem !== undefined)
-    throw invalid(
-      `Invalid label ${quoteValue(invalidItem[0])} with the value ${quoteValue(invalidItem[1])}.`,
-      `Use ${LABEL_RULE}.`,
-    );
+  for (const [name, value] of labels)
+    if (!isLabel(name, value))
+      throw invalid(`Invalid label ${quoteValue(name)} with the value ${quoteValue(value)}.`, `Use ${LABEL_RULE}.`);
   if (labels.length > LABELS_MAX)
     throw invalid(`A task can require at most ${LABELS_MAX} labels; got ${labels.length}.`);
   return labels.length === 0 ? {} : { on: Object.fromEntries(labels) };
@@ -254,15 +260,12 @@ function parseLabels(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'>
 
 /** Validates and sorts tags. @throws ReeveError `invalid_task` */
 export function parseTags(tags: Tags = {}): Pick<TaskSpec, 'tags'> {
-  if (typeof tags !== 'object' || tags === null || Symbol.iterator in tags)
+  if (!isDictionary(tags))
     throw invalid(`tags must be an object of strings; got ${quoteValue(tags)}.`, "Example: { customer: '42' }.");
   const all = Object.entries(tags);
-  const invalidItem = all.find(([name, value]) => !isTag(name, value));
-  if (invalidItem !== undefined)
-    throw invalid(
-      `Invalid tag ${quoteValue(invalidItem[0])} with the value ${quoteValue(invalidItem[1])}.`,
-      tagAdvice(invalidItem[1]),
-    );
+  for (const [name, value] of all)
+    if (!isTag(name, value))
+      throw invalid(`Invalid tag ${quoteValue(name)} with the value ${quoteValue(value)}.`, tagAdvice(value));
   if (all.length > TAGS_MAX) throw invalid(`A task can have at most ${TAGS_MAX} tags; got ${all.length}.`);
   return all.length === 0 ? {} : { tags: sortTags(all) };
 }
@@ -302,4 +305,82 @@ function toNotBefore({ delayMs = 0, runAt }: TaskRequest, now: number): number {
 
 function duration(ms: number, name: string): number {
   return within(ms, { name, min: 0, max: Number.MAX_SAFE_INTEGER });
+}
+
+/** The options of `reeve.submit()`. */
+export interface SubmitArgument
+  extends Omit<SubmitHandlerOptions, 'fairnessKey' | 'signal' | keyof TemporalOptions>,
+    TemporalOptions {
+  /**
+   * With `unique`, `{ name, payload }` sends that signal to the durable task that holds the key, or else to the new task. An
+   * `AbortSignal` aborts the submit; the task may or may not have been stored.
+   */
+  readonly signal?: AbortSignal | SubmitSignal | undefined;
+  /** A tenant, such as `'acme'` or `42`. Tenants share the slots by weight. Child tasks inherit it. */
+  readonly fairnessKey?: string | number;
+}
+
+/**
+ * Whether the text is a valid webhook URL. Credentials are not allowed, because anyone who can read the task sees the
+ * URL.
+ */
+export function isNotifyUrl(text: unknown): text is string {
+  if (typeof text !== 'string' || text.length > NOTIFY_URL_MAX || !URL.canParse(text)) return false;
+  const { protocol, username, password } = new URL(text);
+  return /^https?:$/.test(protocol) && username === '' && password === '';
+}
+
+/** Validates and normalizes the `notify` option. @throws ReeveError `invalid_task` */
+function parseNotify(notify: string | undefined): Pick<TaskSpec, 'notify'> {
+  if (notify === undefined) return {};
+  if (isNotifyUrl(notify)) return { notify: new URL(notify).href };
+  const advice =
+    `Use an HTTP(S) URL without credentials of at most ${NOTIFY_URL_MAX} characters, such as ` +
+    'https://example.com/hook.';
+  throw invalid(`Invalid \`notify\` URL ${quoteValue(notify)}.`, advice);
+}
+
+/** Validates the costs of a task whose keys are valid. @throws ReeveError `invalid_task` */
+function parseCost({ cost, keys }: TaskOptions): Pick<TaskSpec, 'cost'> {
+  if (cost === undefined) return {};
+  if (!isDictionary(cost))
+    throw invalid(`cost must be an object; got ${quoteValue(cost)}.`, "Example: { 'llm:acme': 1800 }.");
+  const entries = Object.entries(cost).map(([name, amount]) => {
+    if (findNamedKeys(name, keys).length === 0) {
+      const advice = 'Add it to the keys of the task. A cost applies to the rate limit of a key.';
+      throw invalid(`The task has a cost for ${quoteValue(name)}, but no such key.`, advice);
+    }
+    return [name, within(amount, { name: `The cost of ${name}`, min: 0, max: RATE_AMOUNT_MAX })] as const;
+  });
+  return entries.length === 0 ? {} : { cost: Object.fromEntries(entries) };
+}
+
+/** Converts the `needs` option to its stored form. @throws ReeveError `invalid_task` */
+function parseNeeds(needs: unknown, work: Work): Pick<TaskSpec, 'needs'> {
+  if (needs === undefined) return {};
+  const parsed = parseGivenResources(needs, NEEDS_MAX);
+  if ('problem' in parsed) throw invalid(`needs: ${parsed.problem}`);
+  const amounts = omitZeros(parsed.value);
+  if (Object.keys(amounts).length === 0) return {};
+  if (isWorkflow({ work }))
+    throw invalid(
+      'A workflow cannot have "needs", because it only waits for its steps.',
+      'Set it on the task of a step.',
+    );
+  return { needs: amounts };
+}
+
+/** Validates the option `sensitive`. @throws ReeveError `invalid_task` */
+function parseSensitive(paths: readonly string[] | undefined, work: Work): Pick<TaskSpec, 'sensitive'> {
+  if (paths === undefined) return {};
+  const sensitive = Array.isArray(paths) ? [...new Set(paths)] : paths;
+  const problem = findPathProblem(sensitive);
+  if (problem !== undefined) throw invalid(problem.message, problem.advice);
+  if (sensitive.length === 0) return {};
+  if (work.kind === 'command')
+    throw invalid(
+      'A command has no payload, so it cannot have "sensitive".',
+      'Let the command read its secrets itself.',
+    );
+  return { sensitive };
 }

@@ -1,9 +1,8 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { isExpectation, isUniqueKey, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
+import { isExpectation, isUniqueKey, isWorkflow, type TaskSpec, UNIQUE_KEY_RULE, type Work } from '@reeve/tasks';
 import { requireKnownOptions } from '../options/known-options.ts';
-import { quoteValue } from './argument-checks.ts';
-import { invalid, within } from './invalid-task.ts';
+import { invalid, quoteValue, within } from './argument-checks.ts';
 
 /** Deduplication: at most one unfinished task per key. */
 export interface UniqueOptions {
@@ -143,4 +142,20 @@ function requireOneOf<T extends string>(
 ): T {
   if (allowed.includes(value)) return value;
   throw invalid(`\`${name}\` must be one of ${allowed.join(', ')}; got ${quoteValue(value)}.`);
+}
+
+/** @throws ReeveError `invalid_task` unless the submit of this task can carry a signal */
+export function requireSignallable(spec: TaskSpec, ifTaken: UniqueThen): void {
+  if (spec.work.kind !== 'handler' || isWorkflow(spec))
+    throw invalid(
+      '`signal` applies only to the task of a durable handler.',
+      'Submit the task, and then call sendSignal().',
+    );
+  if (spec.unique === undefined)
+    throw invalid('`signal` requires `unique`.', "Add the key of the task to signal, such as unique: 'chat-42'.");
+  if (ifTaken !== 'join' || spec.unique.ifTaken !== undefined || spec.unique.forMs !== undefined)
+    throw invalid(
+      '`signal` cannot be combined with `debounce`, `unique.forMs`, or a `unique.then` other than "join".',
+      'The signal has to reach the holder of the key, or start a task.',
+    );
 }

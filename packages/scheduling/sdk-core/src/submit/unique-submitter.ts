@@ -2,16 +2,9 @@ import { createHash } from 'node:crypto';
 import { type Backoff, backoffMs } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type KeyJoin, TaskStore, UniqueStore, type UniqueTask, writeMulti } from '@reeve/task-store';
-import {
-  isWorkflow,
-  type Layout,
-  SUBSCRIPTION_HASH_DIGITS,
-  type Subscription,
-  type TaskId,
-  taskIdTime,
-} from '@reeve/tasks';
+import { isWorkflow, SUBSCRIPTION_HASH_DIGITS, type Subscription, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { quoteValue } from './argument-checks.ts';
 import type { Turn } from './serial-order.ts';
@@ -35,7 +28,7 @@ export interface OrderedCallOptions extends CallOptions {
 }
 
 /** Backoff when concurrent submits keep winning the race for a key. */
-const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
+export const CONTENTION: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 
 /** The depth of nested workflows in which a step's submit is attributed to a workflow. */
 const NESTING_MAX = 16;
@@ -46,7 +39,7 @@ const NESTING_MAX = 16;
  * @throws ReeveError `task_deadlock` if a task would join its submitter. The other tasks are submitted.
  */
 export async function submitUnique(
-  { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
+  { connection, layout }: Session,
   tasks: readonly (UniqueTask & { readonly ifTaken: UniqueThen })[],
   options: OrderedCallOptions,
 ): Promise<readonly Placed[]> {
@@ -98,7 +91,7 @@ export async function submitUnique(
         placed.set(taskId, { taskId: holder, how: 'joined' });
       for (const { holder } of joins.filter((_, i) => stored[i] === 'deleted')) deleted.add(holder);
       failedRounds = placed.size === before ? failedRounds + 1 : 0;
-      if (failedRounds > 0) await call.pause(backoffMs(contention, failedRounds, Math.random));
+      if (failedRounds > 0) await call.pause(backoffMs(CONTENTION, failedRounds, Math.random));
     }
   }, options);
   const [deadlocked] = looped;
@@ -113,7 +106,7 @@ export function toSubscription(url: string | undefined): Subscription | undefine
 
 /** Whether a task is `whole` itself, or one of its steps or shards at any depth. */
 async function isPartOf(
-  { connection, layout }: { readonly connection: ReconnectingClient; readonly layout: Layout },
+  { connection, layout }: Session,
   { taskId, whole }: { readonly taskId: TaskId; readonly whole: TaskId },
   options: CallOptions,
 ): Promise<boolean> {

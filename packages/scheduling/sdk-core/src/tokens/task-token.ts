@@ -3,7 +3,7 @@ import { codeOf, ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { ReeveSession } from '../connection/session-access.ts';
+import type { Session } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { seal, unseal } from './seal.ts';
 import type { TokenGrant } from './token-options.ts';
@@ -33,10 +33,7 @@ export function openToken(key: Buffer, token: string): TokenClaims | undefined {
 }
 
 /** Returns the key of a namespace's task tokens, and creates it if it is missing. */
-export function readTokenKey(
-  { connection, layout }: Pick<ReeveSession, 'connection' | 'layout'>,
-  options?: CallOptions,
-): Promise<Buffer> {
+export function readTokenKey({ connection, layout }: Session, options?: CallOptions): Promise<Buffer> {
   return connection.run(async (client, request) => {
     const secret = await readSecret(client, `${layout.root}/task-token-key`, request);
     return createHash('sha256').update(secret).digest();

@@ -3,6 +3,7 @@ import { isSignalName, isStreamName, SIGNAL_NAME_RULE, STREAM_NAME_RULE } from '
 import type { CallOptions } from '../connection/call.ts';
 import { takeOptions } from '../options/known-options.ts';
 import type { Duration } from '../options/submit-options.ts';
+import { TOKEN_OPTIONS } from '../results/handle-options.ts';
 import { invalidArgument, quoteValue, requireBoolean, shortText } from '../submit/argument-checks.ts';
 
 /** What a task token allows, besides following the state, the published state and the result of its task. */
@@ -33,7 +34,7 @@ const EXPIRES_MS_MAX = 24 * 3_600_000;
 
 /** @throws ReeveError `invalid_argument` */
 export function parseTokenOptions(options: TokenOptions): TokenGrant & { readonly expiresMs: number } {
-  const taken = takeOptions(options, 'createToken()', ['streams', 'signals', 'cancel', 'expires', 'by']);
+  const taken = takeOptions(options, 'createToken()', TOKEN_OPTIONS);
   const { streams = [], signals = [], cancel = false, expires = '15m', by } = taken;
   requireNames(streams, { of: 'stream', isName: isStreamName, rule: STREAM_NAME_RULE });
   requireNames(signals, { of: 'signal', isName: isSignalName, rule: SIGNAL_NAME_RULE });

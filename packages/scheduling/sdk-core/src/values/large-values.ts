@@ -1,20 +1,21 @@
 import { type Backoff, backoffMs, codeOf, ignoreCodes } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
 import { setInterval } from '@reeve/base/timers';
-import { BlobClient, BlobError, type BlobWaits, type StoreOptions } from '@reeve/task-store';
-import type { BlobReference, Layout, TaskId, TaskStatus } from '@reeve/tasks';
+import { BlobClient, BlobError, type BlobWaits, type StoreOptions, type TaskDescription } from '@reeve/task-store';
+import { type BlobReference, findPayloadBlob, type TaskId, type TaskStatus, withInput } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { Session } from '../connection/session-access.ts';
 import type { NodeKeyring } from '../encryption/node-cipher.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { invalidArgument, requireSignal } from '../submit/argument-checks.ts';
 
 const BACKOFF: Backoff = { baseMs: 250, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 /** How often a call notes whether it is connected, so that a timeout can name what took the time. */
 const SAMPLE_MS = 500;
 const SLOW_ANSWER_MS = 1_000;
 
-interface Place {
-  readonly connection: ReconnectingClient;
-  readonly layout: Layout;
+interface Place extends Session {
   /** Set in a worker. It counts only in the first call for a connection. */
   readonly waits?: BlobWaits | undefined;
 }
@@ -35,9 +36,7 @@ export class LargeValues {
 
   /** All parts of a connection share one instance, which bounds their transfers. */
   static of(place: Place): LargeValues {
-    const values = instances.get(place.connection) ?? new LargeValues(place);
-    instances.set(place.connection, values);
-    return values;
+    return instances.getOrInsertComputed(place.connection, () => new LargeValues(place));
   }
 
   private constructor({ connection, layout, waits }: Place) {
@@ -149,5 +148,64 @@ export class LargeValues {
         ignoreCodes('deadline_exceeded')(error);
       }
     }
+  }
+}
+
+/** Returns a task's payload in full, whether it is inline or in the blob store. */
+export async function readPayload(
+  { taskId, spec: { work } }: Pick<TaskDescription, 'taskId' | 'spec'>,
+  load: (blob: BlobReference) => Promise<unknown>,
+): Promise<unknown> {
+  const blob = findPayloadBlob(work);
+  const whole = blob === undefined ? work : withInput(work, await load(blob));
+  if (whole.kind === 'command') throw invalidArgument(`Task ${taskId} is a command, which has no payload.`);
+  return whole.payload ?? null;
+}
+
+const CHECK = { timeoutMs: 5_000 };
+
+export interface Uploads {
+  /** For the write that refers to the uploads. */
+  readonly signal: AbortSignal;
+  /** Call it after each upload. */
+  readonly noteUploaded: () => void;
+}
+
+/**
+ * Runs `work`, which uploads values and then writes their references. The write is retried across sessions, but a backup
+ * lacks an upload that nothing referred to, so a restore must end it.
+ *
+ * @throws ReeveError `blob_store_unavailable` after a restore, whose `cause` is `aborted`
+ */
+export async function withUploads<T>(
+  { connection, layout }: Session,
+  { signal }: CallOptions,
+  work: (uploads: Uploads) => Promise<T>,
+): Promise<T> {
+  requireSignal(signal);
+  const ended = new AbortController();
+  let hasUploaded = false;
+  const stopChecking = connection.beforeRenewal(async (client, seenZxid) => {
+    if (!hasUploaded) return;
+    const mayBeRestored = await client.exists(layout.restored, CHECK).then(
+      (stat) => stat !== undefined && stat.mzxid > seenZxid,
+      () => true,
+    );
+    if (mayBeRestored) ended.abort();
+  });
+  const stopListening = signal && onAbort(signal, () => ended.abort());
+  if (signal?.aborted) ended.abort();
+  const noteUploaded = () => {
+    hasUploaded = true;
+  };
+  try {
+    return await work({ signal: ended.signal, noteUploaded });
+  } catch (cause) {
+    if (codeOf(cause) !== 'aborted' || !ended.signal.aborted || signal?.aborted) throw cause;
+    const message = 'The cluster may have been restored from a backup that lacks the large value of this call.';
+    throw new ReeveError({ code: 'blob_store_unavailable', advice: 'Repeat the call.' }, message, { cause });
+  } finally {
+    stopChecking();
+    stopListening?.();
   }
 }

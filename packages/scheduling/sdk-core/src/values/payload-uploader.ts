@@ -1,26 +1,20 @@
-import { isDeepStrictEqual } from 'node:util';
-import { deferred, eachLimited, isNestedDeeper, measureJson, messageOf, NESTING_MAX } from '@reeve/base';
-import { BATCH_VALUES_MAX, encodeBlob, hashBlob, TaskStore } from '@reeve/task-store';
+import { deferred, eachLimited } from '@reeve/base';
+import { BATCH_VALUES_MAX, TaskStore } from '@reeve/task-store';
 import {
-  estimateJsonSize,
   findPayloadBlob,
   INLINE_BYTES_MIN,
   isSerialKey,
   type Layout,
-  type NewTask,
   RECORD_BYTES_MAX,
   readInput,
-  SerializedValue,
-  type TaskSpec,
   type Work,
   withInput,
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import { invalid } from '../submit/invalid-task.ts';
+import type { PreparedTask } from '../submit/build-task.ts';
 import { encodeTask } from '../submit/task-writer.ts';
-import { LargeValues } from './large-values.ts';
-import { withUploads } from './with-uploads.ts';
+import { LargeValues, withUploads } from './large-values.ts';
 
 /** Enough to fill a batch of uploads. The blob client bounds the bytes and the requests. */
 const UPLOADS_IN_FLIGHT = BATCH_VALUES_MAX;
@@ -29,11 +23,7 @@ const OPTIONS_BYTES_MAX = 64 * 1024;
 /** Room for the fields that the write of a spec adds. */
 const LATE_FIELDS_BYTES = 256;
 
-interface Task extends NewTask {
-  readonly id: 'given' | 'derived' | 'made';
-  /** Ends the upload of a child, whose submit has no signal of its own. */
-  readonly abandoned?: AbortSignal;
-}
+type Task = Pick<PreparedTask, 'taskId' | 'spec' | 'id' | 'abandoned'>;
 
 /** Moves large payloads into the blob store before their tasks are written. */
 export class PayloadUploader {
@@ -125,54 +115,4 @@ export class PayloadUploader {
 
 function listOrderedKeys({ spec: { keys = [], unique } }: Task): readonly string[] {
   return [...keys.filter(isSerialKey), ...(unique === undefined ? [] : [unique.hash])];
-}
-
-/** Whether a valid spec is known to have an encoding without being serialized. Only its work could prevent that. */
-export function isSurelyEncodable({ work }: TaskSpec): boolean {
-  if (work.kind === 'command') return false;
-  try {
-    return estimateJsonSize(work.payload, INLINE_BYTES_MIN) <= INLINE_BYTES_MIN;
-  } catch {
-    return false;
-  }
-}
-
-/** Validates a payload, which may need the blob store, and returns the spec without it. @throws ReeveError `invalid_task` */
-export function checkLargePayload(spec: TaskSpec): TaskSpec {
-  const input = readInput(spec.work);
-  try {
-    const size = estimateJsonSize(input);
-    if (size <= INLINE_BYTES_MIN) return spec;
-    // A lower estimate shows that the value is shallow and has no `toJSON`, so only the submit has to serialize it.
-    if (input instanceof SerializedValue ? isOverLimits(input) : size >= RECORD_BYTES_MAX) encodeBlob(input, 'payload');
-  } catch (error) {
-    throw invalid(messageOf(error));
-  }
-  return { ...spec, work: withInput(spec.work, null) };
-}
-
-function isOverLimits({ json }: SerializedValue): boolean {
-  return json.length >= RECORD_BYTES_MAX || isNestedDeeper(json, NESTING_MAX);
-}
-
-/** Whether one of the payloads is in a blob, and both have the same value. */
-export async function isSameLargeInput(
-  works: readonly [Work, Work],
-  values: LargeValues,
-  options: CallOptions,
-): Promise<boolean> {
-  if (!works.some(findPayloadBlob)) return false;
-  const [aBytes, bBytes] = works.map((work) => findPayloadBlob(work)?.bytes ?? measureJson(readInput(work)));
-  if (aBytes !== bBytes) return false;
-  const load = (work: Work) => {
-    const blob = findPayloadBlob(work);
-    return blob === undefined ? JSON.parse(JSON.stringify(readInput(work) ?? null)) : values.load(blob, options);
-  };
-  const [a, b] = await Promise.all(works.map(load));
-  return isDeepStrictEqual(a, b);
-}
-
-/** Replaces the payload with its hash, which is the same whether it is inline or in a blob. */
-export function toHashedWork(work: Work): Work {
-  return withInput(work, findPayloadBlob(work)?.sha256 ?? hashBlob(JSON.stringify(readInput(work) ?? null)));
 }

@@ -49,3 +49,60 @@ export function sampleBuckets(sizes: readonly BucketSize[], { count, cost }: Sam
   }
   return { names, factor: seen === 0 ? 1 : all / seen };
 }
+
+import type { Coordination, Stat } from '@reeve/client';
+import { buckets, type TaskId } from '@reeve/tasks';
+import { listBuckets, type Running, type ScanOptions } from './task-scan.ts';
+
+/** The fields of a stat that describe the children. */
+type FolderStat = Pick<Stat, 'cversion' | 'numChildren' | 'pzxid'>;
+
+/** The stats of a bucket's task and status znodes. */
+export interface BucketStats {
+  readonly name: string;
+  readonly tasks: FolderStat;
+  readonly statuses: FolderStat;
+}
+
+const NO_FOLDER: FolderStat = { cversion: 0, numChildren: 0, pzxid: 0 };
+
+export async function readBucketStats(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+): Promise<readonly BucketStats[]> {
+  const parts = [layout.tasks, layout.statuses].flatMap((folder) =>
+    buckets.map((bucket) => ({ op: 'getData', path: `${folder}/${bucket}` }) as const),
+  );
+  const results = await client.multiRead(parts, request);
+  const stats = results.map((result) => ('stat' in result ? result.stat : NO_FOLDER));
+  return buckets.map((name, at) => ({
+    name,
+    tasks: stats[at] ?? NO_FOLDER,
+    statuses: stats[buckets.length + at] ?? NO_FOLDER,
+  }));
+}
+
+/** Reads the number of all tasks and of finished tasks per bucket, from znode stats. */
+export async function readBucketSizes(client: Coordination, options: ScanOptions): Promise<readonly BucketSize[]> {
+  const stats = await readBucketStats(client, options);
+  return stats.map(({ name, tasks, statuses }) => ({ name, asked: tasks.numChildren, finished: statuses.numChildren }));
+}
+
+/** Lists the waiting tasks of a sample of the buckets. */
+export async function listWaitingSample(
+  client: Coordination,
+  scan: ScanOptions,
+  { sizes, running }: { readonly sizes: readonly BucketSize[]; readonly running: Running },
+): Promise<{ readonly taskIds: readonly TaskId[]; readonly factor: number }> {
+  const { names, factor } = sampleBuckets(sizes, UNFINISHED);
+  const taskIds = (await listBuckets(client, scan, [...names])).flatMap(({ asked, finished }) =>
+    asked.filter((taskId) => !finished.has(taskId) && !running.has(taskId)),
+  );
+  return { taskIds, factor };
+}
+
+/** Counts the waiting and running tasks. */
+export async function countUnfinished(client: Coordination, scan: ScanOptions): Promise<number> {
+  const sizes = await readBucketSizes(client, scan);
+  return sizes.reduce((sum, { asked, finished }) => sum + Math.max(0, asked - finished), 0);
+}

@@ -14,10 +14,9 @@ import {
 } from '@reeve/tasks';
 import { readKeyLimits, readWeights } from './limits.ts';
 import { SlotShares } from './slot-shares.ts';
-import { listTaskIds, readRetries, readSpecs } from './task-records.ts';
+import { listTaskIds, readRetries, readRunningSpecs, readSpecs } from './task-records.ts';
 import { type ScanOptions, scanAssignments } from './task-scan.ts';
 
-const RUNNING_READ_MAX = 10_000;
 const RETRIES_READ_MAX = 2_000;
 const ANCESTORS_READ_MAX = 500;
 const ANCESTOR_LEVELS_MAX = 8;
@@ -60,8 +59,7 @@ export class KeyLoads {
       scanAssignments(client, { layout, request }),
     ]);
     const loads = new KeyLoads(limits, queueLimits);
-    const taskIds = [...assigned.keys()].slice(0, RUNNING_READ_MAX);
-    const running = await readSpecs(client, { layout, request }, taskIds);
+    const running = await readRunningSpecs(client, { layout, request }, assigned);
     for (const [taskId, spec] of running) loads.#addHolder(taskId, listLimitNames(spec));
     const hasRoom = () => specs.some(({ keys = [] }) => keys.some((key) => loads.#hasRoom(key)));
     const permits = new PermitStore(client, layout, request);
@@ -120,18 +118,13 @@ export class KeyLoads {
   }
 
   #addHolder(taskId: TaskId, names: readonly string[]): void {
-    for (const name of names) {
-      const holders = this.#holders.get(name) ?? [];
-      this.#holders.set(name, holders);
-      holders.push(taskId);
-    }
+    for (const name of names) this.#holders.getOrInsert(name, []).push(taskId);
   }
 
   #addAncestors(spec: TaskSpec, specs: ReadonlyMap<TaskId, TaskSpec>): void {
     if (spec.parent === undefined) return;
     for (const name of listLimitNames(spec)) {
-      const ancestors = this.#ancestors.get(name) ?? new Set<TaskId>();
-      this.#ancestors.set(name, ancestors);
+      const ancestors = this.#ancestors.getOrInsert(name, new Set());
       let parent: TaskId | undefined = spec.parent;
       for (; parent !== undefined && !ancestors.has(parent); parent = specs.get(parent)?.parent) ancestors.add(parent);
     }

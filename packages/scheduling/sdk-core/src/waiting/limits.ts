@@ -3,10 +3,7 @@ import type { QueueLimits } from '@reeve/scheduler';
 import {
   anySettings,
   BACKLOGS,
-  type Backlogs,
-  configPath,
   FAILURE_RATES,
-  type FailureRates,
   familySettings,
   HANDLER_PAUSES,
   type KeyLimits,
@@ -23,60 +20,41 @@ import {
   type TaskSpec,
   type WaitingTask,
   WEIGHTS,
-  type Weights,
   weightSettings,
 } from '@reeve/tasks';
+import type { SessionWork } from '../connection/session-access.ts';
+import { readTree } from '../settings/rate-settings.ts';
 
-export async function readQueueLimits(
-  client: Coordination,
-  layout: Layout,
-  request: RequestOptions,
-): Promise<QueueLimits> {
-  const settings = await read(client, { layout, tree: 'queues', reader: queueSettings, request });
-  const queues = Object.entries(settings);
-  return new Map(queues.flatMap(([queue, { limit }]) => (limit === undefined ? [] : [[queue, limit] as const])));
+/** Returns the function that reads one subtree of the settings. A failed read must not fail an explanation. */
+function toReader<Stored extends object, T>(
+  tree: string,
+  schema: SettingsReader<Stored>,
+  parse: (settings: Stored) => T,
+): SessionWork<T> {
+  return async (client, layout, request) => {
+    const document = await readTree(client, layout, { tree, ...request }).catch(() => undefined);
+    return parse(schema.safeParse(document ?? {}).data ?? ({} as Stored));
+  };
 }
 
-export async function readQueuePauses(
-  client: Coordination,
-  layout: Layout,
-  request: RequestOptions,
-): Promise<ReadonlyMap<string, QueuePause>> {
-  return new Map(Object.entries(await read(client, { layout, tree: 'pauses', reader: pauseSettings, request })));
+function toMap<T>(settings: Readonly<Record<string, T>>): ReadonlyMap<string, T> {
+  return new Map(Object.entries(settings));
 }
 
+export const readQueueLimits = toReader('queues', queueSettings, (queues): QueueLimits => {
+  const limits = Object.entries(queues).map(([queue, { limit }]) => [queue, limit] as const);
+  return new Map(limits.filter((entry): entry is readonly [string, number] => entry[1] !== undefined));
+});
+export const readQueuePauses = toReader('pauses', pauseSettings, toMap);
 /** Reads the latency alert thresholds of queues, in milliseconds. */
-export async function readQueueLateness(
-  client: Coordination,
-  layout: Layout,
-  request: RequestOptions,
-): Promise<ReadonlyMap<string, number>> {
-  return new Map(Object.entries(await read(client, { layout, tree: 'late', reader: lateSettings, request })));
-}
-
-export async function readMaxBacklogs(
-  client: Coordination,
-  layout: Layout,
-  request: RequestOptions,
-): Promise<Backlogs> {
-  return parseBacklogs(await read(client, { layout, tree: BACKLOGS, reader: anySettings, request }));
-}
-
-export async function readFailureRates(
-  client: Coordination,
-  layout: Layout,
-  request: RequestOptions,
-): Promise<FailureRates> {
-  return parseFailureRates(await read(client, { layout, tree: FAILURE_RATES, reader: anySettings, request }));
-}
-
-export async function readHandlerPauses(
-  client: Coordination,
-  layout: Layout,
-  request: RequestOptions,
-): Promise<ReadonlyMap<string, QueuePause>> {
-  return parseHandlerPauses(await read(client, { layout, tree: HANDLER_PAUSES, reader: pauseSettings, request }));
-}
+export const readQueueLateness = toReader('late', lateSettings, toMap);
+export const readMaxBacklogs = toReader(BACKLOGS, anySettings, parseBacklogs);
+export const readFailureRates = toReader(FAILURE_RATES, anySettings, parseFailureRates);
+export const readHandlerPauses = toReader(HANDLER_PAUSES, pauseSettings, parseHandlerPauses);
+/** Reads the per-key concurrency limits. */
+export const readKeyLimits: SessionWork<KeyLimits> = toReader('limits', familySettings, toMap);
+/** Reads the weights of fairness keys. */
+export const readWeights = toReader(WEIGHTS, weightSettings, parseWeights);
 
 /** The operator settings that can block tasks. */
 export interface PausesAndLimits {
@@ -106,38 +84,4 @@ export function findPausesAndLimits(
 ): Required<Pick<WaitingTask, 'limit' | 'paused' | 'pausedHandler'>> {
   const pausedHandler = work.kind === 'handler' ? handlerPauses.get(work.handler) : undefined;
   return { limit: limits.get(queue), paused: pauses.get(queue), pausedHandler };
-}
-
-/** Reads the per-key concurrency limits. */
-export async function readKeyLimits(client: Coordination, layout: Layout, request: RequestOptions): Promise<KeyLimits> {
-  return new Map(Object.entries(await read(client, { layout, tree: 'limits', reader: familySettings, request })));
-}
-
-/** Reads the weights of fairness keys. */
-export async function readWeights(client: Coordination, layout: Layout, request: RequestOptions): Promise<Weights> {
-  return parseWeights(await read(client, { layout, tree: WEIGHTS, reader: weightSettings, request }));
-}
-
-interface SettingsQuery<T> {
-  readonly layout: Layout;
-  /** The config key prefix. */
-  readonly tree: string;
-  readonly reader: SettingsReader<T>;
-  readonly request: RequestOptions;
-}
-
-async function read<T extends object>(
-  client: Coordination,
-  { layout, tree, reader, request }: SettingsQuery<T>,
-): Promise<T | Record<string, never>> {
-  // Loaded lazily, because only explanations of waiting tasks need it.
-  const { ConfigReader, documentAt } = await import('@reeve/configuration');
-  const config = new ConfigReader(client, { path: configPath(layout.root) });
-  // A failure to read the settings must not fail the explanation.
-  const found = await config.read(tree, request).catch(() => []);
-  const document = documentAt(
-    found.map(({ key, value }) => [key, value] as const),
-    tree,
-  );
-  return reader.safeParse(document ?? {}).data ?? {};
 }

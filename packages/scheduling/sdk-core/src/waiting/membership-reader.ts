@@ -1,23 +1,22 @@
-import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
+import { messageOf } from '@reeve/base';
+import { type Coordination, type ReadResult, type RequestOptions, readMany } from '@reeve/client';
 import { readBatchedTasks, toRecordResult } from '@reeve/task-store';
 import {
   type Bundle,
   decodeAssignment,
   decodePrimary,
+  decodeWorker,
   findValue,
   isNotificationWorker,
   type Layout,
   type PrimaryRecord,
   type WorkerRecord,
 } from '@reeve/tasks';
-import { bulkRead, toChildNames } from '../connection/bulk-read.ts';
-import { decodeWorkerAnnouncement } from '../watch/worker-change.ts';
+import { toChildNames } from './task-scan.ts';
 
 /** A connected worker. */
-export interface WorkerSummary {
+export interface WorkerSummary extends WorkerAnnouncement {
   readonly workerId: string;
-  /** The worker's registration. If it cannot be decoded, this is absent and `problem` has the reason. */
-  readonly record?: WorkerRecord;
   /** The number of assigned tasks, both running and about to start. */
   readonly assigned: number;
   /**
@@ -25,7 +24,6 @@ export interface WorkerSummary {
    * Estimated if such workers have more than 5,000 tasks in all.
    */
   readonly calls?: number;
-  readonly problem?: string;
   /** Present while the worker's host is drained. Its `phase` is then `draining`. */
   readonly drain?: {
     readonly since: number;
@@ -176,7 +174,7 @@ export class MembershipReader {
   }
 
   #read(parts: Parameters<Coordination['multiRead']>[0]): Promise<readonly ReadResult[]> {
-    return bulkRead(this.#client, { parts, perRequest: RECORDS_PER_READ, request: this.#request });
+    return readMany(this.#client, parts, { ...this.#request, partsMax: RECORDS_PER_READ });
   }
 }
 
@@ -193,4 +191,27 @@ function toMasterSummary(candidate: ReadResult, primary: PrimarySummary | undefi
   const { masterId, host, pid } = record;
   const role = masterId === primary?.masterId ? 'primary' : 'backup';
   return [{ masterId, role, host, pid, since: candidate.stat.ctime }];
+}
+
+/** A worker's registration. If it cannot be decoded, `record` is absent and `problem` has the reason. */
+export interface WorkerAnnouncement {
+  readonly record?: WorkerRecord;
+  readonly problem?: string;
+}
+
+/** A worker that joined, changed or left, as printed by `reeve workers --watch`. */
+export interface WorkerChange extends WorkerAnnouncement {
+  readonly kind: 'joined' | 'changed' | 'left';
+  readonly workerId: string;
+  /** Milliseconds since the epoch. */
+  readonly at: number;
+}
+
+/** Decodes the znode of a worker. Never throws. */
+export function decodeWorkerAnnouncement(data: Buffer | null): WorkerAnnouncement {
+  try {
+    return { record: decodeWorker(data) };
+  } catch (error) {
+    return { problem: messageOf(error) };
+  }
 }

@@ -18,8 +18,7 @@ export class SlotShares {
     this.#weights = weights;
     for (const spec of running) {
       if (toRequirements(spec).prefetch === 'no_slot') continue;
-      const counts: Counts = this.#queues.get(spec.queue) ?? { total: 0, byKey: new Map() };
-      this.#queues.set(spec.queue, counts);
+      const counts = this.#queues.getOrInsert(spec.queue, { total: 0, byKey: new Map() });
       counts.total += 1;
       counts.byKey.set(spec.fairnessKey, (counts.byKey.get(spec.fairnessKey) ?? 0) + 1);
     }

@@ -11,7 +11,9 @@ import {
   type TaskStatus,
 } from '@reeve/tasks';
 import { findRetryTime } from './read-unread.ts';
-import { listFolders, type ScanOptions } from './task-scan.ts';
+import { listFolders, type Running, type ScanOptions } from './task-scan.ts';
+
+const RUNNING_READ_MAX = 10_000;
 
 /** Reads the retry records of those of the tasks that have a readable one. */
 export async function readRetries(
@@ -45,6 +47,11 @@ export async function readSpecs(
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, TaskSpec>> {
   return toFoundById(taskIds, await new TaskStore(client, layout).readSpecOutlines(taskIds, request));
+}
+
+/** Like `readSpecs`, for up to 10,000 of the running tasks. */
+export function readRunningSpecs(client: Coordination, scan: ScanOptions, running: Running) {
+  return readSpecs(client, scan, running.keys().take(RUNNING_READ_MAX).toArray());
 }
 
 /** A task of a sample. Its record is undefined if it is missing or unreadable. */
@@ -101,10 +108,6 @@ export async function listTaskIds(
   scan: ScanOptions,
   folder: string,
 ): Promise<ReadonlySet<TaskId>> {
-  const folders = await listFolders(
-    client,
-    buckets.map((bucket) => `${folder}/${bucket}`),
-    scan.request,
-  );
-  return new Set(folders.flat());
+  const paths = buckets.map((bucket) => `${folder}/${bucket}`);
+  return new Set((await listFolders(client, paths, scan.request)).flat());
 }

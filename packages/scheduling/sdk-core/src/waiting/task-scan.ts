@@ -1,8 +1,7 @@
 import { chunk } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
+import { type Coordination, type ReadResult, type RequestOptions, readMany } from '@reeve/client';
 import { readBatchedTasks } from '@reeve/task-store';
 import { buckets, type Layout, type TaskId } from '@reeve/tasks';
-import { bulkRead, toChildNames } from '../connection/bulk-read.ts';
 
 /** The number of buckets listed per request. With a million tasks, each listing is about 160 kB. */
 const FOLDERS_PER_READ = 16;
@@ -64,6 +63,11 @@ export async function listFolders(
   request: RequestOptions,
 ): Promise<readonly (readonly TaskId[])[]> {
   const parts = paths.map((path) => ({ op: 'getChildren', path }) as const);
-  const results = await bulkRead(client, { parts, perRequest: FOLDERS_PER_READ, request });
+  const results = await readMany(client, parts, { ...request, partsMax: FOLDERS_PER_READ });
   return results.map((result) => toChildNames(result) as readonly TaskId[]);
+}
+
+/** Returns the child names of a read, or none if the znode does not exist. */
+export function toChildNames(result: ReadResult | undefined): readonly string[] {
+  return result !== undefined && 'children' in result ? result.children : [];
 }

@@ -4,17 +4,18 @@ import {
   type BusyWorker,
   explainWaiting,
   findNextCost,
+  type Resources,
   type TaskId,
   type TaskSpec,
   type WaitingReason,
   type WaitingTask,
 } from '@reeve/tasks';
 import { Throttles } from '../settings/throttles.ts';
-import { type HeldResources, readHeldResources } from './held-resources.ts';
 import { KeyLoads } from './key-loads.ts';
 import { findPausesAndLimits, type PausesAndLimits, readPausesAndLimits } from './limits.ts';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
-import type { ScanOptions } from './task-scan.ts';
+import { readRunningSpecs } from './task-records.ts';
+import { type ScanOptions, scanAssignments } from './task-scan.ts';
 
 /** The waiting reason of every task while there is no primary. */
 export const NO_PRIMARY = {
@@ -41,6 +42,8 @@ export interface WaitingFacts {
   readonly parents: ReadonlyMap<string, number>;
 }
 
+type KnownFacts = Pick<WaitingFacts, 'primary' | 'workers' | 'parents'>;
+
 /** Stands in for the facts that need reads of single tasks, when a whole kind of task is explained. */
 export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'parents'> = {
   keys: { findLimits: () => ({ fullKey: undefined, share: undefined, heldByAncestors: undefined }) },
@@ -53,10 +56,7 @@ export const NO_TASK_FACTS: Pick<WaitingFacts, 'keys' | 'held' | 'woken' | 'pare
 export async function readWaitingFacts(
   client: Coordination,
   scan: ScanOptions,
-  {
-    tasks,
-    ...known
-  }: Pick<WaitingFacts, 'primary' | 'workers' | 'parents'> & { readonly tasks: readonly StoredTask[] },
+  { tasks, ...known }: KnownFacts & { readonly tasks: readonly StoredTask[] },
 ): Promise<WaitingFacts> {
   const { layout, request } = scan;
   const specs = tasks.map(({ spec }) => spec);
@@ -116,11 +116,8 @@ async function findWoken(
   const signalled = listening.filter(({ signals }, at) => pending[at]?.some((name) => signals?.includes(name)));
   const finished = new Set<TaskId | undefined>();
   const readFinished = async (children: readonly TaskId[]) => {
-    const exists = await existAll(
-      client,
-      children.map((child) => layout.status(child)),
-      request,
-    );
+    const paths = children.map((child) => layout.status(child));
+    const exists = await existAll(client, paths, request);
     for (const [at, child] of children.entries()) if (exists[at]) finished.add(child);
   };
   // While a fan-out runs, its last child is rarely finished, which saves reading the others.
@@ -131,4 +128,22 @@ async function findWoken(
     ({ anyOf = [], allOf = [] }) => anyOf.some(hasFinished) || (allOf.length > 0 && allOf.every(hasFinished)),
   );
   return new Set([...signalled, ...joined].map(({ task }) => task));
+}
+
+/** The needs of the running tasks, by worker id. */
+type HeldResources = ReadonlyMap<string, readonly Resources[]>;
+
+/** Reads nothing unless one of the waiting tasks needs resources. */
+async function readHeldResources(
+  client: Coordination,
+  scan: ScanOptions,
+  { specs, workers }: { readonly specs: readonly TaskSpec[]; readonly workers: readonly WorkerSummary[] },
+): Promise<HeldResources> {
+  if (specs.every(({ needs }) => needs === undefined)) return new Map();
+  const offering = workers.filter(({ record }) => record?.resources !== undefined);
+  const held = new Map(offering.map(({ workerId }): [string, Resources[]] => [workerId, []]));
+  const running = new Map([...(await scanAssignments(client, scan))].filter(([, workerId]) => held.has(workerId)));
+  for (const [taskId, { needs }] of await readRunningSpecs(client, scan, running))
+    if (needs !== undefined) held.get(running.get(taskId) as string)?.push(needs);
+  return held;
 }

@@ -7,11 +7,12 @@ import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { decryptReport } from '../encryption/tasks.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { ProgressReader, type ProgressTold } from '../results/progress-reader.ts';
 import { taskIdOf } from '../submit/task-id.ts';
 import {
   type BatchGiven,
   ChangeReader,
+  ProgressReader,
+  type ProgressTold,
   type PublishedChange,
   type RawChange,
   type TaskChange,

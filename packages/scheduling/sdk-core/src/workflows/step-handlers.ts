@@ -1,10 +1,10 @@
-import { copyArgument } from '@reeve/base';
+import { copyArgument, isRecord } from '@reeve/base';
 import { isWorkflow } from '@reeve/tasks';
 import { check, type Schema, type SchemaIssue } from '../handlers/schema.ts';
 import { mergeDefaults } from '../options/handler-defaults.ts';
 import { ReeveError } from '../reeve-error.ts';
+import { invalid } from '../submit/argument-checks.ts';
 import { type AnyNamedHandler, checkedName, requireName } from '../submit/handler-name.ts';
-import { invalid } from '../submit/invalid-task.ts';
 
 type Library = typeof import('@reeve/workflows');
 type Fields = Readonly<Record<string, unknown>>;
@@ -16,7 +16,6 @@ type Fields = Readonly<Record<string, unknown>>;
  * @throws ReeveError `invalid_task`
  */
 export async function resolveStepHandlers(workflow: unknown, library: Library): Promise<unknown> {
-  const { isRecord } = library;
   if (!isRecord(workflow) || !isRecord(workflow.steps)) return workflow;
   const steps: [string, unknown][] = [];
   for (const [name, step] of Object.entries(workflow.steps)) {
@@ -24,20 +23,25 @@ export async function resolveStepHandlers(workflow: unknown, library: Library): 
       const isStep = isRecord(step) && isRecord(step.task);
       steps.push([name, isStep ? { ...step, task: await resolveTask(step, library) } : step]);
     } catch (error) {
-      if (!(error instanceof ReeveError)) throw error;
-      throw new ReeveError(error.facts, `Step ${name.slice(0, 200)}: ${error.message}`, { cause: error });
+      throw toStepError(error, name);
     }
   }
   return { ...workflow, steps: Object.fromEntries(steps) };
 }
 
+/** Names the step in the error about its task. */
+export function toStepError(error: unknown, step: string): unknown {
+  if (!(error instanceof ReeveError)) return error;
+  return new ReeveError(error.facts, `Step ${step.slice(0, 200)}: ${error.message}`, { cause: error });
+}
+
 async function resolveTask(step: Fields, library: Library): Promise<Fields> {
   const task = step.task as Fields;
   const { handler, payload, ...options } = task;
-  if (isWorkflow({ work: task }) && library.isRecord(payload)) {
+  if (isWorkflow({ work: task }) && isRecord(payload)) {
     return { ...task, payload: { ...payload, workflow: await resolveStepHandlers(payload.workflow, library) } };
   }
-  if (!library.isRecord(handler) || !('run' in handler)) return task;
+  if (!isRecord(handler) || !('run' in handler)) return task;
   const named = handler as unknown as AnyNamedHandler;
   const name = requireName(named);
   // Without a payload, a fan-out passes each item, and an undo step the result of its step.
@@ -53,7 +57,7 @@ async function checkFixedParts({ name, payload: schema }: AnyNamedHandler, paylo
   const dependsOnReference = ({ path = [] }: SchemaIssue): boolean => {
     let value = payload;
     for (const part of path) {
-      if (library.isRecord(value) && '$from' in value) return true;
+      if (isRecord(value) && '$from' in value) return true;
       value = (value as Record<PropertyKey, unknown> | undefined)?.[typeof part === 'object' ? part.key : part];
     }
     return library.listPaths(value).length > 0;

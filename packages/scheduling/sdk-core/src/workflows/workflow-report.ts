@@ -3,7 +3,7 @@ import { listPredecessors, readFamilyOutlines, readFamilyTask, readStoredRecord 
 import { classifyWork, FamilyRecord, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import type { CallOptions } from '../connection/call.ts';
-import type { FamilySession } from '../families/family-session.ts';
+import type { Session } from '../connection/session-access.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskReport, TaskSteps } from '../results/task-handle.ts';
 import { scanAssignments } from '../waiting/task-scan.ts';
@@ -16,7 +16,7 @@ export interface WorkflowReport {
 }
 
 interface ReportSources {
-  readonly session: FamilySession;
+  readonly session: Session;
   readonly options: CallOptions;
   /** Returns the tasks that a record links. Default: they are read from the coordinator. */
   readonly findTasks?: (taskIds: readonly TaskId[]) => Promise<readonly ChildTask[]>;
@@ -62,7 +62,7 @@ export async function readDefinition({
 
 /** Returns undefined without a complete record. Reads the task again, because its run tells which entries are current. */
 function readRecord(
-  { connection, layout }: FamilySession,
+  { connection, layout }: Session,
   taskId: TaskId,
   options: CallOptions,
 ): Promise<{ record: FamilyRecord; spec: TaskSpec; status: TaskStatus | undefined } | undefined> {
@@ -71,17 +71,13 @@ function readRecord(
     const stored = task && (await readStoredRecord({ client, layout }, task, request));
     if (task === undefined || stored === undefined || stored.endsInferred) return undefined;
     const { run, retried, spec, status } = task;
-    return {
-      record: new FamilyRecord({ run, freshRun: retried?.freshRun }, stored.entries),
-      spec,
-      status,
-    };
+    return { record: new FamilyRecord({ run, freshRun: retried?.freshRun }, stored.entries), spec, status };
   }, options);
 }
 
 /** @param taskRuns the run of each task that the record links */
 function readTasks(
-  { connection, layout }: FamilySession,
+  { connection, layout }: Session,
   { taskRuns, isOpen }: { readonly taskRuns: ReadonlyMap<TaskId, number>; readonly isOpen: boolean },
   options: CallOptions,
 ): Promise<readonly ChildTask[]> {
@@ -99,15 +95,12 @@ function readTasks(
   }, options);
 }
 
-export function toChildTask({
-  taskId,
-  state,
-  spec: { tags, submittedAt },
-  status,
-}: Pick<ChildTask, 'taskId' | 'state'> & {
+interface ListedTask extends Pick<ChildTask, 'taskId' | 'state'> {
   readonly spec: Pick<TaskSpec, 'tags' | 'submittedAt'>;
   readonly status?: TaskStatus | undefined;
-}): ChildTask {
+}
+
+export function toChildTask({ taskId, state, spec: { tags, submittedAt }, status }: ListedTask): ChildTask {
   const { startedAt, finishedAt, error } = status ?? {};
   const attempts = status && status.attempts - (status.resumptions ?? 0);
   return { taskId, tags, state, submittedAt, attempts, startedAt, finishedAt, message: error?.message };

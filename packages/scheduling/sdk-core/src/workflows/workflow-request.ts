@@ -5,12 +5,11 @@ import type { Step, Workflow } from '@reeve/workflows';
 import { inheritVersions } from '@reeve/workflows/version';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { warnOnce } from '../options/warnings.ts';
-import { ReeveError } from '../reeve-error.ts';
+import { invalid } from '../submit/argument-checks.ts';
 import { checkStoredTask } from '../submit/check-task.ts';
-import { invalid } from '../submit/invalid-task.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import { encodeDefinition, encodePayload } from '../values/stored-forms.ts';
-import { resolveStepHandlers } from './step-handlers.ts';
+import { resolveStepHandlers, toStepError } from './step-handlers.ts';
 
 type Library = typeof import('@reeve/workflows');
 
@@ -88,8 +87,7 @@ function resolveSteps(workflow: Workflow, library: Library): Workflow {
     try {
       return [name, { ...step, task: resolveTask(step.task, library) }] as const;
     } catch (error) {
-      if (!(error instanceof ReeveError)) throw error;
-      throw new ReeveError(error.facts, `Step ${name}: ${error.message}`, { cause: error });
+      throw toStepError(error, name);
     }
   });
   return { ...workflow, steps: Object.fromEntries(steps) };

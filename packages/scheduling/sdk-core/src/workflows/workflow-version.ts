@@ -1,7 +1,7 @@
 import { isRecord } from '@reeve/base';
 import { classifyWork, isWorkflow, type Work } from '@reeve/tasks';
 import { inheritVersions, toComparable, WorkflowError, withVersions } from '@reeve/workflows/version';
-import { invalid } from '../submit/invalid-task.ts';
+import { invalid } from '../submit/argument-checks.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 
 /**

@@ -3,7 +3,7 @@ import { buildSchedule } from '@reeve/operations/schedules/schedule-request';
 import { checkHandler, mergeDefaults, toAttemptOptions } from '@reeve/sdk-core/options/handler-defaults';
 import { toRerunOptions } from '@reeve/sdk-core/options/task-options';
 import { checkedName } from '@reeve/sdk-core/submit/handler-name';
-import { isSame } from '@reeve/sdk-core/submit/submitter';
+import { isSame } from '@reeve/sdk-core/submit/same-task';
 import { buildSpec } from '@reeve/sdk-core/submit/task-request';
 import { checkedWorkflow } from '@reeve/sdk-core/workflows/workflow-request';
 import { applyHandlerDefaults, decodeSpec, encodeSpec } from '@reeve/tasks';

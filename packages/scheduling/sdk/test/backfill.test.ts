@@ -17,3 +17,17 @@ test("planBackfill() repeats a run whose task is gone only with rerun: 'all'", a
   expect(await plan({ mode: 'dry' })).toMatchObject([{ report: { mayRepeat: true } }]);
   expect(await plan({ rerun: 'all' })).toHaveLength(1);
 });
+
+test('the methods of schedules refuse an invalid choice, instead of writing or deleting', async () => {
+  const { schedules } = await (await Stage.open()).reeve();
+  const range = { from: '2026-01-01', until: '2026-01-02' };
+  const calls = [
+    () => schedules.apply({}, { mode: 'dry-run' as never }),
+    () => schedules.apply({}, { prune: false as never }),
+    () => schedules.apply({}, { conflicts: 'allow' as never }),
+    () => schedules.backfill('daily', { ...range, mode: 'dry-run' as never }),
+    () => schedules.resume('daily', { missed: 'all' as never }),
+    () => schedules.delete('daily', { tasks: true as never }),
+  ];
+  for (const call of calls) await expect(call()).rejects.toMatchObject({ code: 'invalid_argument' });
+});

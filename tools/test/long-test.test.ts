@@ -1,9 +1,12 @@
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { describe, expect, test } from '@jest/globals';
-import { TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { formatSummary, runStage } from '../long-test/run-stages.ts';
 import { listStages, type Stage } from '../long-test/stages.ts';
 
@@ -83,18 +86,23 @@ test.each([
   const [, version = ''] = JSON.parse(readFileSync(`${root}package.json`, 'utf8')).packageManager.split(/[@+]/);
   const manifest = { name: 'pnpm', version, dist: { shasum: '0', tarball: 'pnpm.tgz', signatures } };
   const body = JSON.stringify({ name: 'pnpm', 'dist-tags': { latest: version }, versions: { [version]: manifest } });
-  await using registry = createServer((_, response) => response.writeHead(status).end(body)).listen(0, '127.0.0.1');
+  const registry = createServer((_, response) => response.writeHead(status).end(body)).listen(0, '127.0.0.1');
   await once(registry, 'listening');
   const env = {
+    ...process.env,
     npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
-    npm_config_cache: temporaryDirectory(),
+    npm_config_cache: mkdtempSync(join(tmpdir(), 'reeve-npm-')),
     npm_config_update_notifier: 'false',
   };
   const script = `import { checkSignatures } from './tools/long-test/preconditions.ts';
     console.log(await checkSignatures().catch(() => 'unknown') ?? 'met');`;
-  const check = new TestProcess([process.execPath, '--input-type=module', '-e', script], { cwd: root, env });
-  await check.exited;
-  expect(check.stdout).toMatch(outcome);
+  try {
+    const check = promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { cwd: root, env });
+    expect((await check).stdout).toMatch(outcome);
+  } finally {
+    registry.close();
+    rmSync(env.npm_config_cache, { recursive: true });
+  }
 });
 
 test('CI and the long test together run every Jest project', () => {

@@ -60,7 +60,12 @@ module.exports = {
     forbid(
       'store-is-below-sdk-and-execution',
       { path: `${SCHEDULING}/task-store/src/` },
-      { path: `${SCHEDULING}/(sdk-core|operations|sdk|attempts|durable|execution)/` },
+      { path: `${SCHEDULING}/(sdk-core|operations|sdk|attempts|durable|workflow-driver|execution)/` },
+    ),
+    forbid(
+      'engines-do-not-import-the-worker',
+      { path: `${SCHEDULING}/(attempts|durable|workflow-driver)/src/` },
+      { path: `${SCHEDULING}/execution/` },
     ),
     forbid(
       'runner-does-not-import-pool-or-executors',

@@ -1433,6 +1433,9 @@ importers:
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
+      '@reeve/workflow-driver':
+        specifier: workspace:*
+        version: link:../workflow-driver
       '@reeve/workflows':
         specifier: workspace:*
         version: link:../workflows
@@ -1673,6 +1676,34 @@ importers:
       zod:
         specifier: 4.7.4
         version: 4.7.4
+
+  packages/scheduling/workflow-driver:
+    dependencies:
+      '@reeve/attempts':
+        specifier: workspace:*
+        version: link:../attempts
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@reeve/sdk-core':
+        specifier: workspace:*
+        version: link:../sdk-core
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
+    devDependencies:
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../../testing/testkit
 
   packages/scheduling/workflows:
     dependencies:

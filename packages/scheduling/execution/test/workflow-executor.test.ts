@@ -5,8 +5,8 @@ import { silent } from '@reeve/base';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
+import { FakeRecord } from '../../workflow-driver/test/fake-record.ts';
 import { createInProcessPool } from '../src/in-process/in-process-pool.ts';
-import { FakeRecord } from './fake-record.ts';
 
 /** A pool without handlers, in which `answer` serves the child requests of workflows. */
 function poolWith(answer: (request: ChildRequest) => ChildAnswer) {

@@ -7,9 +7,9 @@ import { childId } from '@reeve/sdk-core/children/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import type { JournalEntry, ReceivedSignal, TaskId } from '@reeve/tasks';
 import { summarizeSteps, type Workflow } from '@reeve/workflows';
+import { FakeRecord } from '../../workflow-driver/test/fake-record.ts';
 import type { ExecutorHost } from '../src/pool/executor.ts';
-import { WorkflowExecutor } from '../src/workflows/workflow-executor.ts';
-import { FakeRecord } from './fake-record.ts';
+import { WorkflowExecutor } from '../src/pool/workflow-executor.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

@@ -1,6 +1,6 @@
 import { AttemptPool, type AttemptPoolOptions } from '../pool/attempt-pool.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
-import { WorkflowExecutor } from '../workflows/workflow-executor.ts';
+import { WorkflowExecutor } from '../pool/workflow-executor.ts';
 import { InProcessExecutor, type InProcessOptions } from './in-process-executor.ts';
 
 /** A pool that runs handlers and workflows in this process. */

@@ -6,8 +6,8 @@ import type { ChildAnswer, ChildRequest, ReeveError } from '@reeve/sdk-core/in-h
 import type { ChildLink, TaskId, TaskStatus } from '@reeve/tasks';
 import { eventuallyPasses } from '@reeve/testkit';
 import type { Workflow } from '@reeve/workflows';
-import type { Owner } from '../src/workflows/step-tasks.ts';
-import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
+import type { Owner } from '../src/step-tasks.ts';
+import { WorkflowAttempt } from '../src/workflow-attempt.ts';
 import { FakeRecord } from './fake-record.ts';
 
 const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, run: 0 };

@@ -1,6 +1,6 @@
 import type { Journal } from '@reeve/attempts/journal/journal';
 import type { Suspender } from '@reeve/durable/engine/suspender';
-import type { TaskReport } from '@reeve/sdk';
+import type { TaskReport } from '@reeve/sdk-core/in-handler';
 import { isSuspended, type TaskId } from '@reeve/tasks';
 import type { RetryingRequester } from './retrying-requester.ts';
 import type { StepHistory } from './step-history.ts';

@@ -15,10 +15,10 @@ import { DurableClient } from '@reeve/attempts/journal/durable-client';
 import { messageOf } from '@reeve/base';
 import { Suspender } from '@reeve/durable/engine/suspender';
 import { type FamilyRecord, findFanOutKind, isWorkflow, type WakeConditions } from '@reeve/tasks';
-import type { Executor, ExecutorHost } from '../pool/executor.ts';
-import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
-import type { WorkflowAttempt, WorkflowAttemptOptions } from './workflow-attempt.ts';
-import { WorkflowTimer } from './workflow-timer.ts';
+import { RetryingRequester, type SendRequest } from '@reeve/workflow-driver/retrying-requester';
+import type { WorkflowAttempt, WorkflowAttemptOptions } from '@reeve/workflow-driver/workflow-attempt';
+import { WorkflowTimer } from '@reeve/workflow-driver/workflow-timer';
+import type { Executor, ExecutorHost } from './executor.ts';
 
 interface RunningWorkflow {
   /** When the attempt started or, once the workflow has finished, its run. */
@@ -93,8 +93,8 @@ export class WorkflowExecutor implements Executor {
     const { signal } = running.controller;
     // Loaded lazily: most workers never run a workflow. One at a time, because Jest cannot link a module twice at once.
     const { checkRun, parseFanOutRun } = await import('@reeve/workflows');
-    const { WorkflowAttempt } = await import('./workflow-attempt.ts');
-    const { FanOutAttempt } = await import('./fan-out-attempt.ts');
+    const { WorkflowAttempt } = await import('@reeve/workflow-driver/workflow-attempt');
+    const { FanOutAttempt } = await import('@reeve/workflow-driver/fan-out-attempt');
     const onSuspend = (conditions: WakeConditions) => this.#finish(spec, toSuspension(conditions));
     const journal = new DurableClient({ ask: (request) => requests.journal(spec, request), onSuspend });
     signal.throwIfAborted();

@@ -7,7 +7,7 @@ import { childId } from '@reeve/sdk-core/children/child-tasks';
 import type { BroadcastHosts, ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
 import { parseFanOutKind, type TaskId, type TaskStatus, toCascadeReason, type WakeConditions } from '@reeve/tasks';
 import { parseFanOutRun } from '@reeve/workflows';
-import { FanOutAttempt } from '../src/workflows/fan-out-attempt.ts';
+import { FanOutAttempt } from '../src/fan-out-attempt.ts';
 import { FakeRecord } from './fake-record.ts';
 
 const WORKFLOW_ID = '01900000-0000-7000-8000-000000000000' as TaskId;

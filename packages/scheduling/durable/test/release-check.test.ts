@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { failed } from '@reeve/attempts/attempt/attempt-result';
 import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { UNDOING_ENTRY } from '@reeve/tasks/journal';
+import { ABORTED, toInterrupted } from '../src/calls/durable-waits.ts';
 import { type JournalHead, toCheckedJournal } from '../src/release-check/checked-journal.ts';
 import { judgeReplay, type ObservedReplay } from '../src/release-check/judge-replay.ts';
 import { type RecordedCall, toRecordedCalls } from '../src/release-check/recorded-calls.ts';
@@ -72,6 +74,25 @@ describe('judgeReplay()', () => {
 });
 
 describe('toCheckedJournal()', () => {
+  const HEAD = { taskId: 'task' as TaskId, specZxid: 25, lastAttemptEndedAt: 0, isCancelled: false };
+
+  const step = { name: 'a', kind: 'step', state: 'pending', after: 0, startedAt: 0 } as const;
+  const interrupted = toInterrupted(step, 1);
+  const undoing = { ...step, name: UNDOING_ENTRY, value: { error: ABORTED, isCancelled: false } };
+
+  test.each([
+    ['a cancellation has interrupted a step', true, [interrupted], true],
+    ['a final error has interrupted a step', false, [interrupted], false],
+    ['the request has not reached the handler', true, [step], false],
+    ['the request has come during the undo of a failure', true, [interrupted, undoing], false],
+  ])('tells whether to replay a cancellation if %s', (_, isCancelled, entries, expected) => {
+    const stat = { czxid: 10, mzxid: 10, ctime: 0 };
+    const znodes = entries.map((entry) => ({ isEntry: true, data: Buffer.from(encodeStep(entry)), stat }));
+    const journal = { record: { submittedAt: 0, firstRun: 0, run: 0 }, czxid: 1 };
+    const head = { ...HEAD, journal, run: 0, retried: undefined, isCancelled };
+    expect(toCheckedJournal(head, { znodes, awaited: undefined })?.isCancelled).toBe(expected);
+  });
+
   const listExpected = (
     { run, loadedRun, retried }: Pick<JournalHead, 'run'> & { loadedRun: number; retried?: JournalHead['retried'] },
     states: JournalEntry['state'][],
@@ -84,7 +105,7 @@ describe('toCheckedJournal()', () => {
       stat: { czxid: 10 * (at + 1), mzxid: 10 * (at + 1), ctime: 0 },
     }));
     const journal = { record: { submittedAt: 0, firstRun: 0, run: loadedRun }, czxid: 1 };
-    const head = { taskId: 'task' as TaskId, journal, run, specZxid: 25, retried, lastAttemptEndedAt: 0 };
+    const head = { ...HEAD, journal, run, retried };
     const { calls = [] } = toCheckedJournal(head, { znodes, awaited: undefined }) ?? {};
     return calls.filter(({ isExpected }) => isExpected).map(({ name }) => name);
   };

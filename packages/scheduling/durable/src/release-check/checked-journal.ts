@@ -1,11 +1,10 @@
 /* Turns the znodes of a journal into what its next attempt would load, and the calls that this attempt should repeat. */
-import { resumeJournal } from '@reeve/run-log';
+import { findFinalFailure, resumeJournal } from '@reeve/run-log';
 import {
   decodePage,
   decodeStep,
   FamilyRecord,
-  type JournalRecord,
-  type Retried,
+  type JournalEntry, type JournalRecord, type Retried,
   readSubmitRun,
   type TaskId,
 } from '@reeve/tasks';
@@ -23,6 +22,8 @@ export interface JournalHead {
   readonly specZxid: number;
   readonly retried: Pick<Retried, 'cuts'> | undefined;
   readonly lastAttemptEndedAt: number;
+  /** Whether it has a cancellation request. */
+  readonly isCancelled: boolean;
 }
 
 /** An entry, or a page of the links to children. */
@@ -34,7 +35,7 @@ export interface JournalZnode {
 
 /** @param awaited an unfinished child for which the task is suspended @throws RecordError */
 export function toCheckedJournal(
-  { taskId, journal, run, retried, lastAttemptEndedAt }: JournalHead,
+  { taskId, journal, run, retried, lastAttemptEndedAt, isCancelled }: JournalHead,
   { znodes, awaited }: { readonly znodes: readonly JournalZnode[]; readonly awaited: TaskId | undefined },
 ): CheckedJournal | undefined {
   if (journal === undefined) return undefined;
@@ -77,5 +78,10 @@ export function toCheckedJournal(
   }
   const key = links.find(({ taskId }) => taskId === awaited)?.key;
   const calls = [...toRecordedCalls(stored, entries), ...(awaited === undefined ? [] : [toResultCall(awaited, key)])];
-  return { ...common, entries, calls, isCancelled: entries.some(isInterrupted) };
+  return { ...common, entries, calls, isCancelled: isCancelled && hasReceivedCancellation(entries) };
+}
+
+/** For a cancelled task. A final error and a limit interrupt calls too, and a task that is undoing for them ignores the request. */
+export function hasReceivedCancellation(entries: readonly JournalEntry[]): boolean {
+  return entries.some(isInterrupted) && findFinalFailure(entries)?.isCancelled !== false;
 }

@@ -19,7 +19,7 @@ export interface CheckedJournal {
   readonly links: readonly CheckedLink[];
   /** The run from which the id of a child without a link derives. */
   readonly childRun: number;
-  /** Whether the handler has been interrupted in this run. */
+  /** Whether the handler has received a cancellation in this run. */
   readonly isCancelled: boolean;
   readonly lastAttemptEndedAt: number;
 }

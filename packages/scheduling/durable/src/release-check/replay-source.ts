@@ -1,10 +1,9 @@
 import type { ClientTls, Coordination } from '@reeve/client';
-import { findFinalFailure } from '@reeve/run-log';
 import { decryptRecord, openKeyring } from '@reeve/sdk-core/encryption';
 import { quoteValue, ReeveError } from '@reeve/sdk-core/in-handler';
 import { BlobClient } from '@reeve/task-store';
 import { isWorkflow, type Layout, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
-import { isInterrupted } from '../calls/durable-waits.ts';
+import { hasReceivedCancellation } from './checked-journal.ts';
 import type { CheckedJournal, CheckedTask, ChildState, ReadChild } from './checked-task.ts';
 import { ChildReader } from './child-reader.ts';
 import { cutJournal } from './cut-journal.ts';
@@ -58,15 +57,14 @@ export async function readReplaySource(
   };
   if (from !== undefined && !journal?.entries.some(({ name }) => name === from))
     throw refuse(stored, `it has no recorded step ${quoteValue(from)}`, 'List its steps with "reeve tasks get".');
-  const isCancelled = journal?.isCancelled === true && wasCancelled(journal, await readChild(stored.taskId));
-  const cut = journal && cutJournal({ ...journal, isCancelled }, from);
+  const cut = journal && cutJournal(withOutcome(journal, await readChild(stored.taskId)), from);
   return { task: await loadValues({ ...stored, journal: cut }, { blobs, keys, signal }), readChild };
 }
 
-/** A final error and a limit interrupt the open calls too, and leave the same records. */
-function wasCancelled({ entries }: CheckedJournal, task: ChildState): boolean {
-  const outcome = task.kind === 'found' ? task.status?.outcome : undefined;
-  return (outcome ?? findFinalFailure(entries)?.error.code ?? 'cancelled') === 'cancelled';
+/** A finished task has no cancellation request any more, so its outcome decides. */
+function withOutcome(journal: CheckedJournal, task: ChildState): CheckedJournal {
+  if (task.kind !== 'found' || task.status === undefined) return journal;
+  return { ...journal, isCancelled: task.status.outcome === 'cancelled' && hasReceivedCancellation(journal.entries) };
 }
 
 async function readLive({ client, layout, taskId }: ReplaySourceOptions): Promise<CheckedTask | undefined> {
@@ -91,7 +89,7 @@ async function readFromHistory({ taskId, readArchived }: ReplaySourceOptions): P
   const { record, entries } = run.journal;
   const calls = toRecordedCalls(entries, entries);
   const journal = { record, entries, calls, links: [], childRun: record.firstRun, lastAttemptEndedAt: 0 };
-  return { ...task, journal: { ...journal, isCancelled: entries.some(isInterrupted) } };
+  return { ...task, journal: { ...journal, isCancelled: false } };
 }
 
 function refuse({ taskId }: { readonly taskId: TaskId }, reason: string, advice?: string): ReeveError {

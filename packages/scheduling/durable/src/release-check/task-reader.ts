@@ -18,7 +18,7 @@ import {
 import { type JournalHead, type JournalZnode, toCheckedJournal } from './checked-journal.ts';
 import type { CheckedTask } from './checked-task.ts';
 
-const HEAD_PARTS = 6;
+const HEAD_PARTS = 7;
 const BUCKETS_PER_READ = 4;
 
 /** What one atomic read shows of an unfinished task. */
@@ -123,11 +123,13 @@ export class TaskReader {
       { op: 'getData', path: layout.stepsOf(taskId) },
       { op: 'getChildren', path: layout.stepsOf(taskId) },
       { op: 'getChildren', path: layout.linksOf(taskId) },
+      { op: 'getChildren', path: layout.cancel(taskId) },
     ];
   }
 
   /** @throws RecordError */
-  #toHead(taskId: TaskId, [task, status, retry, owner, steps, links]: readonly ReadResult[]): TaskHead | UnreadTask {
+  #toHead(taskId: TaskId, results: readonly ReadResult[]): TaskHead | UnreadTask {
+    const [task, status, retry, owner, steps, links, cancel] = results;
     if (status?.ok === true && this.#finished === 'skip') return { kind: 'gone', taskId };
     const spec = unwrapRecord(toRecordResult('spec', task, decodeSpec));
     if (spec === undefined || task === undefined || !('data' in task)) return { kind: 'gone', taskId };
@@ -144,6 +146,7 @@ export class TaskReader {
       specZxid: task.stat.mzxid,
       retried: task.stat.version === 0 ? undefined : decodeRetried(task.data),
       lastAttemptEndedAt: (retry !== undefined && 'data' in retry ? retry : task).stat.mtime,
+      isCancelled: cancel?.ok === true,
       paths: isOwn
         ? [...toChildPaths(layout.stepsOf(taskId), steps), ...toChildPaths(layout.linksOf(taskId), links)]
         : [],

@@ -33,12 +33,13 @@ test('tasks replay runs a live or archived task from its records, and no step un
   const before = await task.steps();
   const effects = 'charge\npack\nship\nrefund\n';
 
-  const [failed, stopped, renamed, plain, unknown] = await Promise.all([
+  const [failed, stopped, renamed, plain, unknown, stuck] = await Promise.all([
     replay(task.taskId, ['--run']),
     replay(task.taskId, ['--from', 'ship']),
     replay(task.taskId, [], { RENAMED: '1' }),
     replay(child),
     replay(task.taskId, ['--from', 'shipping']),
+    replay(task.taskId, ['--from', 'ship', '--run'], { STUCK: '1' }),
   ]);
   expect(failed).toMatchObject({ code: 1, end: 'failed', error: { code: 'step_failed' }, ran: [] });
   expect(failed.stderr).toContain('paid at 5');
@@ -46,6 +47,7 @@ test('tasks replay runs a live or archived task from its records, and no step un
   expect(renamed).toMatchObject({ code: 1, difference: expect.stringContaining('"charge"') });
   expect(plain).toMatchObject({ code: 0, end: 'stopped', before: 'handler' });
   expect(unknown).toMatchObject({ code: 2, stderr: expect.stringContaining('has no recorded step') });
+  expect(stuck).toMatchObject({ end: 'waiting', ran: [{ name: 'stuck', error: { code: 'aborted' } }] });
   expect([readFileSync(ledger, 'utf8'), await task.steps()]).toEqual([effects, before]);
 
   const { connection, layout, history } = getSession(cluster.reeve);

@@ -1,4 +1,5 @@
 /* The process in which `reeve tasks replay` loads the handlers and runs one task. It has no session and no credentials. */
+import { once } from 'node:events';
 import { messageOf } from '@reeve/base';
 import type { ChildState } from '@reeve/durable/release-check';
 import { replayTask } from '@reeve/durable/release-check/task-replay';
@@ -16,16 +17,28 @@ const send = (message: FromReplay) => new Promise((resolve) => sendNow?.(message
 const exit = process.exit.bind(process);
 const hooks = new WorkerHooks(() => {});
 const childReads: ((child: ChildState) => void)[] = [];
+const { channel } = process;
+let openReads = 0;
 
-function readChild(taskId: TaskId): Promise<ChildState> {
-  return new Promise((resolve) => void send({ kind: 'read_child', call: childReads.push(resolve) - 1, taskId }));
+/** The channel keeps the process alive only during a read, so that it becomes idle if a step can never finish. */
+async function readChild(taskId: TaskId): Promise<ChildState> {
+  const { promise, resolve } = Promise.withResolvers<ChildState>();
+  void send({ kind: 'read_child', call: childReads.push(resolve) - 1, taskId });
+  openReads += 1;
+  channel?.ref();
+  const child = await promise;
+  openReads -= 1;
+  if (openReads === 0) channel?.unref();
+  return child;
 }
 
 async function replay({ modules, task, runsSteps }: Extract<ToReplay, { kind: 'replay' }>): Promise<FromReplay> {
   const handlers = await loadHandlers(modules, hooks);
   process.on('uncaughtException', (thrown) => findCurrentAttempt()?.endWithThrown(thrown));
   const onOutput = (text: string) => void process.stderr.write(text);
-  return { kind: 'report', report: await replayTask(task, { handlers, readChild, runsSteps, onOutput }) };
+  const awaitIdle = () => once(process, 'beforeExit');
+  channel?.unref();
+  return { kind: 'report', report: await replayTask(task, { handlers, readChild, runsSteps, onOutput, awaitIdle }) };
 }
 
 process.on('disconnect', () => exit(1));

@@ -17,7 +17,7 @@ const done = (name: string, more: Partial<JournalEntry>): JournalEntry => ({
 
 function replay(
   run: (context: DurableHandlerContext) => Promise<unknown>,
-  { entries = [] as JournalEntry[], from = '', runsSteps = true } = {},
+  { entries = [] as JournalEntry[], from = '', runsSteps = true, awaitIdle = () => new Promise(() => {}) } = {},
 ) {
   const record = { submittedAt: 0, firstRun: 0, run: 0 };
   const calls = toRecordedCalls(entries, entries);
@@ -33,6 +33,7 @@ function replay(
       readChild: async () => ({ kind: 'missing' }),
       runsSteps,
       onOutput() {},
+      awaitIdle,
     },
   );
 }
@@ -68,21 +69,19 @@ async function inVirtualTime<T>(start: () => Promise<T>): Promise<T> {
   return work;
 }
 
-test.each(['sleep', 'signal'])('replayTask() gives up on a step that awaits an open %s', async (kind) => {
+test.each(['sleep', 'signal'])('replayTask() gives up on a step that awaits an open %s once the process is idle', async (kind) => {
   const run = ({ step, sleep, waitForSignal }: DurableHandlerContext) => {
     const waiting = (async () => void (await (kind === 'sleep' ? sleep('nap', '1d') : waitForSignal('go'))))();
     return step('stuck', () => waiting);
   };
-  const report = await inVirtualTime(() => replay(run));
+  const report = await inVirtualTime(() => replay(run, { awaitIdle: () => nextTurn() }));
   expect(report).toMatchObject({ end: 'waiting', ran: [{ name: 'stuck', error: { code: 'aborted' } }] });
 });
 
-test('replayTask() lets a step take any time while no wait is open', async () => {
+test('replayTask() lets a step take any time beside an open wait', async () => {
   const slow = () => new Promise((resolve) => setTimeout(() => resolve('done'), 120_000));
-  const run = async ({ step, race, waitForSignal }: DurableHandlerContext) => {
-    await race([waitForSignal('stop'), step('quick', () => {})]);
-    return step('slow', slow);
-  };
+  const run = ({ step, race, waitForSignal }: DurableHandlerContext) =>
+    race([waitForSignal('stop'), step('slow', slow)]);
   expect(await inVirtualTime(() => replay(run))).toMatchObject({ end: 'succeeded', result: 'done' });
 });
 

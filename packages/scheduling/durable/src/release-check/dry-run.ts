@@ -7,7 +7,7 @@ import { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
 import type { Journal } from '@reeve/attempts/journal/journal';
 import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { type Deferred, deferred, unreachable } from '@reeve/base';
-import { TIMED_OUT, withTimeout } from '@reeve/base/async';
+import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import type { ValueCodec } from '@reeve/base/values';
 import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
@@ -31,16 +31,12 @@ const CANCELLED = AbortSignal.abort();
 const NOT_CANCELLED = new AbortController().signal;
 const STOPPED = { kind: 'failed', facts: { code: 'aborted' }, message: 'The release check has ended' } as const;
 
-/** How long a step may run beside a held call or an open wait. It may be awaiting that, which nothing reports. */
-const STUCK_STEP_MS = 30_000;
-/** That time is counted in ticks, so that a pause in a debugger does not use it up. */
-const TICK_MS = 1_000;
 const UNFINISHED: TaskError = { code: 'aborted', message: 'The replay stopped before the step had finished.' };
 
 /** Resolved when the step whose function is calling makes a call that is held. */
 const stepBlocked = new AsyncLocalStorage<Deferred<void>>();
 
-/** A handler in another process. It has one call open at a time, so no step of it awaits another call. */
+/** A handler in another process.  */
 export interface RemoteCode extends Pick<HostedHandler, 'defaults'> {
   readonly isDurable: boolean;
   readonly codec: ValueCodec;
@@ -64,6 +60,8 @@ export interface DryRunOptions {
   /** Whether new steps run. An undo never does. */
   readonly runsSteps?: boolean;
   readonly onOutput?: (text: string) => void;
+  /** Resolves when the process has nothing left to wait for. A step that is still running then awaits a call that never ends. */
+  readonly awaitIdle?: () => Promise<unknown>;
 }
 
 /**
@@ -99,7 +97,7 @@ export class DryRun {
   #droppedSignal: ObservedReplay['droppedSignal'];
   #result: AttemptResult | undefined;
   #progress: Deferred<void> | undefined;
-  #openWaits = 0;
+  #idle: Promise<void> | undefined;
   #isStopped = false;
 
   constructor(options: DryRunOptions) {
@@ -264,21 +262,18 @@ export class DryRun {
     const blocked = deferred();
     const running = stepBlocked.run(blocked, async () => run());
     const ended = Promise.allSettled([running]).then(() => 'ended');
-    const waiting = this.#awaitUnlessStuck(Promise.race([ended, blocked.promise])).then((end) => {
+    const waiting = Promise.race([ended, blocked.promise, this.#awaitIdle() ?? ended]).then((end) => {
       if (end !== 'ended') this.ran.set(name, { name, error: UNFINISHED });
     });
     void this.#track(waiting);
     return running;
   }
 
-  async #awaitUnlessStuck<T>(step: Promise<T>): Promise<T | undefined> {
-    if ('attach' in this.#options.handler) return step;
-    for (let stuckMs = 0; stuckMs < STUCK_STEP_MS;) {
-      const end = await withTimeout(step, TICK_MS);
-      if (end !== TIMED_OUT) return end;
-      stuckMs = this.held !== undefined || this.#openWaits > 0 ? stuckMs + TICK_MS : 0;
-    }
-    return undefined;
+  #awaitIdle(): Promise<void> | undefined {
+    this.#idle ??= this.#options.awaitIdle?.().then(() => {
+      this.#idle = undefined;
+    });
+    return this.#idle;
   }
 
   #createPace(): Pace {
@@ -337,10 +332,7 @@ export class DryRun {
       findSignalTime: async () => undefined,
       wait: ({ until = Number.POSITIVE_INFINITY }, signal) => {
         if (until <= now || signal?.aborted === true) return this.#track(nextTurn());
-        this.#openWaits += 1;
-        return new Promise<void>((resolve) => signal && onAbort(signal, resolve)).then(() => {
-          this.#openWaits -= 1;
-        });
+        return new Promise<void>((resolve) => signal && onAbort(signal, resolve));
       },
       suspend: (wake) => {
         this.ending ??= toSuspension(wake);

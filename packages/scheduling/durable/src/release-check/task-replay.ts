@@ -4,7 +4,7 @@ import { applyHandlerDefaults, FALLBACK_HANDLER } from '@reeve/tasks';
 import type { HostedHandler } from '../hosts/run-handler.ts';
 import { collectRunOptions } from '../hosts/run-options.ts';
 import type { CheckedJournal, CheckedTask, ReadChild } from './checked-task.ts';
-import { DryRun, type RemoteCode } from './dry-run.ts';
+import { DryRun, type DryRunOptions, type RemoteCode } from './dry-run.ts';
 import { describeCall, judgeReplay } from './judge-replay.ts';
 import type { ReplayReport } from './release-report.ts';
 import { toHandlerWork, toRunMessage } from './task-checker.ts';
@@ -16,7 +16,7 @@ export { type DeclaredHandler, type FromCode, toRemoteCode } from './remote-code
 const BRANCH_MS = 2_000;
 const MIDDLEWARE_MS_MAX = 1_000;
 
-export interface TaskReplayOptions {
+export interface TaskReplayOptions extends Pick<DryRunOptions, 'awaitIdle'> {
   readonly handlers: ReadonlyMap<string, HostedHandler | RemoteCode>;
   readonly readChild: ReadChild;
   /** Whether the steps without a record run, and a plain handler, which has no records. */

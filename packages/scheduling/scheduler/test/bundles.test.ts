@@ -143,6 +143,7 @@ describe('the tasks of a batch handler', () => {
     ['together after one lost worker', 1, 'worker_lost', [[0, 1, 2]]],
     ['alone after two lost workers', 2, 'worker_lost', [[0], [1], [2]]],
     ['alone after a crash of their process', 1, 'handler_exited', [[0], [1], [2]]],
+    ['alone after a timeout', 1, 'timed_out', [[0], [1], [2]]],
   ])('run again %s', (_, attempts, code, calls) => {
     const stage = new Stage().join('a', { slots: 5 }).add(3);
     stage.start();

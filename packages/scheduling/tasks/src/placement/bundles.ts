@@ -75,11 +75,12 @@ export function isCrash(error: TaskError | undefined): boolean {
 }
 
 /**
- * Returns the tasks with which a task runs next, or undefined if it may join any. One that may crash its calls runs alone:
- * halving would take a crash for each step. A single lost worker is no sign of that, because hosts fail by themselves.
+ * Returns the tasks with which a task runs next, or undefined if it may join any. One that may crash or hang its calls runs
+ * alone: halving would take a crash or a timeout for each step. A single lost worker is no sign of that, because hosts fail by themselves.
  */
 export function findHalf(record: RetryRecord): Bundle | undefined {
-  return isCrash(record.lastError) || toTaskProgress(record).crashes > 1 ? ALONE : record.half;
+  const isSuspect = isCrash(record.lastError) || record.lastError?.code === 'timed_out';
+  return isSuspect || toTaskProgress(record).crashes > 1 ? ALONE : record.half;
 }
 
 export function isSamePolicy(a: BatchPolicy | undefined, b: BatchPolicy | undefined): boolean {

@@ -1,8 +1,9 @@
 /** The rules of docs/reference/rules/failures.md, judged by a provider that honours idempotency keys. */
 import { once } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, test } from '@jest/globals';
 import type { RetryRequest } from '@reeve/run-log';
-import { type DurableHandlerContext, durableHandler, type StepContext } from '@reeve/sdk';
+import { type DurableHandlerContext, durableHandler, RetryAfter, type StepContext } from '@reeve/sdk';
 import { atTestEnd } from '@reeve/testkit';
 import { type DurableRun, type RunDurableOptions, runHandler, startReeve } from '../src/testing.ts';
 import { planFor, toRetried } from './retries/manual-retry.ts';
@@ -229,6 +230,24 @@ test('a final error lets the other branches clean up', async () => {
     ]);
   expect([(await run(flow)).error?.code, list()]).toEqual(['step_failed', 'unlock']);
 });
+
+test.each([{}, { key: 'api', useRetry: true }])(
+  'a step that defers after a final error is not tried again (%j)',
+  async (options) => {
+    let tries = 0;
+    const flow: Flow = ({ step }) => {
+      const paying = step('pay', createProvider('pay').act('pay'));
+      const failed = paying.catch(() => nextTurn());
+      const poll = async () => {
+        tries += 1;
+        await failed;
+        if (tries === 1) throw new RetryAfter('1m', options);
+      };
+      return Promise.all([paying, step('poll', poll, { retries: 1 })]);
+    };
+    expect([(await run(flow)).error?.code, tries]).toEqual(['step_failed', 1]);
+  },
+);
 
 test('a handler that forgets a sleeping branch fails', async () => {
   const flow: Flow = async ({ step, sleep }) => void sleep('nap', '1d').then(() => step('mail', () => {}));

@@ -307,8 +307,7 @@ export class DurableSteps {
     const { journal } = this.#pass;
     const { tryAfterMs } = toHandlerFailure(thrown);
     const dueAt = tryAfterMs === undefined ? undefined : journal.now() + Math.min(tryAfterMs, DEFERRAL_MS_MAX);
-    const hold = this.#findHold(thrown);
-    if (hold !== undefined) journal.permits?.hold(hold);
+    this.#holdKey(thrown);
     this.#pass.defer(deferral, dueAt);
     return dueAt ?? journal.now() + this.#drawDeferralMs();
   }
@@ -322,6 +321,11 @@ export class DurableSteps {
     const delayed = await entries.record({ ...entry, wakeAt });
     if (!over.aborted) await once(over.signal, 'abort');
     return this.#pass.isDeferred ? entries.record(entry) : delayed;
+  }
+
+  #holdKey(thrown: unknown): void {
+    const hold = this.#findHold(thrown);
+    if (hold !== undefined) this.#pass.journal.permits?.hold(hold);
   }
 
   /** Returns the hold that a `RetryAfter` puts on a key, to apply as soon as the step ends. */
@@ -478,7 +482,11 @@ export class DurableSteps {
     const pass = this.#pass;
     const { policy } = step;
     const failure = toHandlerFailure(thrown);
+    // After the handler's final error no try follows. A deferral would end the attempt, and its replay would start one.
+    const isLastTry = step.isCancellable && pass.overOrHalted.aborted && !pass.over.aborted;
+    if (isLastTry) this.#holdKey(thrown);
     if (failure.retry === 'later') {
+      if (isLastTry) return { entry };
       const limited = limitDeferral(failure, {
         repeat: 'repeatable',
         deferrals: this.#options.attempt.message.deferrals ?? 0,
@@ -510,7 +518,7 @@ export class DurableSteps {
     }
     const backoff = toBackoff(policy);
     const wakeAt = now + Math.min(WAIT_MS_MAX, failure.tryAfterMs ?? backoffMs(backoff, failures, Math.random));
-    if (failure.holdKey !== undefined) this.#defer(new AttemptError(toDeferral(failure)), thrown);
+    if (failure.holdKey !== undefined && !isLastTry) this.#defer(new AttemptError(toDeferral(failure)), thrown);
     return { entry: await pass.entries.record({ ...tried, state: 'pending', wakeAt }) };
   }
 }

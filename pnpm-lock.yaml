@@ -1436,13 +1436,13 @@ importers:
       '@reeve/workflow-driver':
         specifier: workspace:*
         version: link:../workflow-driver
-      '@reeve/workflows':
-        specifier: workspace:*
-        version: link:../workflows
     devDependencies:
       '@reeve/testkit':
         specifier: workspace:*
         version: link:../../testing/testkit
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
 
   packages/scheduling/fleets:
     dependencies:

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { type Coordination, connect } from '@reeve/client';
-import { initialise } from '@reeve/task-store';
+import { initialise, WaitChecker } from '@reeve/task-store';
 import { encodeSpec, encodeStatus, Layout } from '@reeve/tasks';
 import { atTestEnd, startReeveCoordinator } from '@reeve/testkit';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
-import { type Suspension, SuspensionGate } from '../src/session/suspension-gate.ts';
+import { checkSuspension, mayDeadlock, type Suspension } from '../src/session/suspension-gate.ts';
 
 jest.setTimeout(60_000);
 
@@ -24,51 +24,54 @@ async function openGate() {
   const layout = new Layout(`/gate-${randomBytes(4).toString('hex')}`);
   await initialise(client, layout);
   await client.create(layout.task(sleeping.taskId), encodeSpec(specOf({ keys: [SERIAL] })));
-  return { layout, gate: new SuspensionGate({ client, layout }) };
+  return {
+    layout,
+    check: (suspension: Suspension) => checkSuspension(suspension, new WaitChecker(client, layout), NEVER),
+  };
 }
 
-describe('SuspensionGate', () => {
+describe('checkSuspension()', () => {
   test('passes a suspension that awaits no task', async () => {
-    const { gate } = await openGate();
-    expect(await gate.check(sleeping, NEVER)).toEqual({ kind: 'suspend' });
-    expect(gate.isOpen(sleeping)).toBe(true);
+    const { check } = await openGate();
+    expect(await check(sleeping)).toEqual({ kind: 'suspend' });
+    expect(mayDeadlock(sleeping)).toBe(false);
   });
 
   test('finds a wait for an ancestor', async () => {
-    const { gate, layout } = await openGate();
+    const { check, layout } = await openGate();
     const [parent, taskId] = [idOf(2), idOf(3)];
     await client.create(layout.task(parent), encodeSpec(specOf({})));
     await client.create(layout.task(taskId), encodeSpec(specOf({ parent })));
-    expect(await gate.check({ ...sleeping, taskId, parent, wake: { allOf: [parent] } }, NEVER)).toMatchObject({
+    expect(await check({ ...sleeping, taskId, parent, wake: { allOf: [parent] } })).toMatchObject({
       kind: 'deadlock',
       message: expect.stringContaining(`its ancestor ${parent}`),
     });
   });
 
   test('finds an unfinished child that needs a serial key which its parent keeps', async () => {
-    const { gate, layout } = await openGate();
+    const { check, layout } = await openGate();
     const child = idOf(2);
     await client.create(layout.task(child), encodeSpec(specOf({ keys: [SERIAL] })));
     const suspension = { ...sleeping, wake: { allOf: [child] }, keptKeys: [SERIAL] };
-    expect(await gate.check(suspension, NEVER)).toMatchObject({
+    expect(await check(suspension)).toMatchObject({
       kind: 'deadlock',
       message: expect.stringContaining(SERIAL),
     });
-    expect(await gate.check({ ...suspension, kind: 'workflow' }, NEVER)).toEqual({ kind: 'resume' });
+    expect(await check({ ...suspension, kind: 'workflow' })).toEqual({ kind: 'resume' });
     await client.create(layout.status(child), encodeStatus({ outcome: 'cancelled', attempts: 0, finishedAt: 1 }));
-    expect(await gate.check(suspension, NEVER)).toEqual({ kind: 'suspend' });
+    expect(await check(suspension)).toEqual({ kind: 'suspend' });
   });
 
   test('finds a child that has taken over the deduplication key of a parent that is cleaning up', async () => {
-    const { gate, layout } = await openGate();
+    const { check, layout } = await openGate();
     const child = idOf(2);
     const unique = { key: 'a', hash: '0'.repeat(40), follows: sleeping.taskId };
     const parent = specOf({ unique: { key: unique.key, hash: unique.hash } });
     await client.setData(layout.task(sleeping.taskId), encodeSpec(parent));
     await client.create(layout.task(child), encodeSpec(specOf({ unique })));
     const suspension = { ...sleeping, wake: { anyOf: [child] }, isCleaningUp: true };
-    expect(await gate.check(suspension, NEVER)).toMatchObject({ kind: 'deadlock' });
+    expect(await check(suspension)).toMatchObject({ kind: 'deadlock' });
     await client.create(layout.task(idOf(3)), encodeSpec(specOf({})));
-    expect(await gate.check({ ...suspension, taskId: idOf(3) }, NEVER)).toEqual({ kind: 'suspend' });
+    expect(await check({ ...suspension, taskId: idOf(3) })).toEqual({ kind: 'suspend' });
   });
 });

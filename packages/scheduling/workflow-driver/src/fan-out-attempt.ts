@@ -69,8 +69,7 @@ export class FanOutAttempt {
     this.#options = options;
     this.#links = new StepLinks(run.workflow, record);
     this.#step = run.shards === undefined ? 'hosts' : 'shards';
-    const onBlocked = (reason: string) => log(`waiting: ${reason}`);
-    this.#requester = new RetryingRequester({ send: ask, signal, onBlocked, ...(suspender && { suspender }) });
+    this.#requester = new RetryingRequester({ send: ask, signal, log, suspender });
     this.#runLog = new RunLog({ record, requester: this.#requester, suspender });
     this.#tasks = new StepTasks({ owner, requester: this.#requester, runLog: this.#runLog, log, isFanOut: true });
   }

@@ -29,13 +29,13 @@ const FAILURES_BEFORE_REPORT = 2;
 export interface RetryingRequesterOptions {
   readonly send: SendRequest;
   readonly signal: AbortSignal;
-  /** Called once per error code, when a request keeps failing. */
-  readonly onBlocked: (reason: string) => void;
+  /** Gets a line for each error code with which a request keeps failing. */
+  readonly log: (line: string) => void;
   /**
    * Tracks the requests in flight, so that it knows when the attempt only waits. Without it, the attempt is never
    * suspended.
    */
-  readonly suspender?: Suspender;
+  readonly suspender?: Suspender | undefined;
 }
 
 /** Retries idempotent requests until they succeed or fail permanently. */
@@ -57,7 +57,7 @@ export class RetryingRequester {
   }
 
   #sendWithRetries<T>(request: ChildRequest, quota: QuotaPolicy | undefined): Promise<T> {
-    const { send, signal, onBlocked } = this.#options;
+    const { send, signal, log } = this.#options;
     let refusal: ReeveError | undefined;
     const sendOnce = async () => {
       signal.throwIfAborted();
@@ -77,7 +77,7 @@ export class RetryingRequester {
         if (refusal !== undefined && quota?.() === 'give_up') throw error;
         if (failures !== FAILURES_BEFORE_REPORT || this.#reportedCodes.has(error.code)) return;
         this.#reportedCodes.add(error.code);
-        onBlocked(error.message);
+        log(`waiting: ${error.message}`);
       },
     });
   }

@@ -1,3 +1,4 @@
+import type { ProgressReport } from '@reeve/attempts/attempt/messages';
 import {
   SKIP_MESSAGES,
   type SkipReason,
@@ -14,7 +15,7 @@ interface StepReporterOptions {
   readonly runs: StepRuns;
   readonly runLog: RunLog;
   readonly log: (line: string) => void;
-  readonly progress: (progress: { readonly fraction: number; readonly note: string }) => void;
+  readonly progress: (progress: ProgressReport) => void;
 }
 
 const FAILURES_LOGGED_MAX = 10;

@@ -1,6 +1,7 @@
 import {
   digestValue,
   type Item,
+  orUndefined,
   type Step,
   StepError,
   type StepName,
@@ -82,15 +83,5 @@ export class StepReuse {
       link !== undefined && (await history.read(link.taskId))?.status?.outcome !== 'succeeded';
     const keepsFailure = isKept && (since === sinceUndo || (await hasFailed()));
     return { key, sinceRun: keepsFailure ? since : sinceUndo, keepsFailure };
-  }
-}
-
-/** Returns undefined if `compute` throws a `StepError`. */
-export function orUndefined<T>(compute: () => T): T | undefined {
-  try {
-    return compute();
-  } catch (error) {
-    if (error instanceof StepError) return undefined;
-    throw error;
   }
 }

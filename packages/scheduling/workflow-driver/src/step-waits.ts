@@ -86,8 +86,7 @@ export class StepWaits {
     const foreign = record.list('wait', step).at(-1);
     if (foreign === undefined) return undefined;
     const { taskId, name, run } = foreign;
-    const entries = this.#journals.get(taskId) ?? requester.request<JournalEntry[]>({ do: 'read_waits', taskId });
-    this.#journals.set(taskId, entries);
+    const entries = this.#journals.getOrInsertComputed(taskId, () => requester.request({ do: 'read_waits', taskId }));
     const entry = (await entries).find((one) => one.name === name);
     return entry && { entry, run };
   }

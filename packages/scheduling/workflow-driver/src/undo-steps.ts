@@ -6,6 +6,7 @@ import {
   digestValue,
   type Item,
   listUndoPairs,
+  orUndefined,
   PARALLEL_DEFAULT,
   resolveUndoParallel,
   type Scope,
@@ -21,7 +22,6 @@ import {
 } from '@reeve/workflows';
 import { fanOut } from './fan-out.ts';
 import { failedToStart, type RunLog, type TaskFailure } from './run-log.ts';
-import { orUndefined } from './step-reuse.ts';
 import type { StepTasks } from './step-tasks.ts';
 
 interface UndoStepsOptions {

@@ -1,4 +1,5 @@
-import { type AttemptResult, abortError } from '@reeve/attempts/attempt/attempt-result';
+import { type AttemptResult, abortError, toFailure } from '@reeve/attempts/attempt/attempt-result';
+import type { ProgressReport } from '@reeve/attempts/attempt/messages';
 import { describeThrown } from '@reeve/attempts/attempt/task-error';
 import type { Journal } from '@reeve/attempts/journal/journal';
 import { formatNames, messageOf } from '@reeve/base';
@@ -27,6 +28,7 @@ import {
   isFanOutTask,
   isWaitStep,
   lacksResult,
+  orUndefined,
   type ReadyStep,
   readKeyStep,
   resolveParallel,
@@ -54,7 +56,7 @@ import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
 import { failedToStart, leavesWork, RunLog, type TaskFailure } from './run-log.ts';
 import type { TaskLookup } from './step-history.ts';
 import { formatFailure, StepReporter } from './step-reporter.ts';
-import { orUndefined, StepReuse } from './step-reuse.ts';
+import { StepReuse } from './step-reuse.ts';
 import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks } from './step-tasks.ts';
 import { StepWaits } from './step-waits.ts';
 import { UndoSteps } from './undo-steps.ts';
@@ -66,7 +68,7 @@ export interface WorkflowAttemptOptions {
   readonly ask: SendRequest;
   /** Writes a line to the log of the workflow's task. */
   readonly log: (line: string) => void;
-  readonly progress: (progress: { readonly fraction: number; readonly note: string }) => void;
+  readonly progress: (progress: ProgressReport) => void;
   /** Aborts the attempt immediately and leaves its tasks running. */
   readonly signal: AbortSignal;
   readonly journal: Journal;
@@ -127,8 +129,7 @@ export class WorkflowAttempt {
     this.#state = new WorkflowState(run, owner.schedule);
     this.#usage = findUsage(run.workflow);
     this.#tagNames = chooseTagNames(run.workflow);
-    const onBlocked = (reason: string) => log(`waiting: ${reason}`);
-    const requester = new RetryingRequester({ send: ask, signal, onBlocked, suspender });
+    const requester = new RetryingRequester({ send: ask, signal, log, suspender });
     const runLog = new RunLog({ record, requester, suspender });
     this.#runLog = runLog;
     this.#tasks = new StepTasks({ owner, requester, runLog, log });
@@ -210,20 +211,20 @@ export class WorkflowAttempt {
   }
 
   #conclude(): AttemptResult {
-    if (this.#cancelCause !== undefined) return this.#fail(this.#cancelCause);
+    if (this.#cancelCause !== undefined) return toFailure(this.#cancelCause, 'never');
     const hasOwnFailure = this.#firstFailure !== undefined && this.#firstFailure.isStopped !== true;
-    if (this.#isStoppedByParent && !hasOwnFailure) return this.#fail(abortError('cancelled'));
+    if (this.#isStoppedByParent && !hasOwnFailure) return toFailure(abortError('cancelled'), 'never');
     if (this.#firstFailure !== undefined)
-      return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
+      return toFailure({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` }, 'never');
     // An earlier attempt has halted the run for a failure that this replay does not find.
-    if (this.isHalted) return this.#fail({ code: 'step_failed', message: HALTED_MESSAGE });
+    if (this.isHalted) return toFailure({ code: 'step_failed', message: HALTED_MESSAGE }, 'never');
     try {
       const result = resolveResult(this.#options.run.workflow.result, this.#state.scope);
       const error = this.#options.checkResult?.(result);
-      return error === undefined ? { kind: 'succeeded', result } : this.#fail(error);
+      return error === undefined ? { kind: 'succeeded', result } : toFailure(error, 'never');
     } catch (error) {
       const code = error instanceof StepError ? error.code : 'reference_missing';
-      return this.#fail({ code, message: `Cannot build the workflow result. ${messageOf(error)}` });
+      return toFailure({ code, message: `Cannot build the workflow result. ${messageOf(error)}` }, 'never');
     }
   }
 
@@ -243,10 +244,6 @@ export class WorkflowAttempt {
     this.#options.log('stopping: the workflow around this one has failed');
     this.#halt();
     if (this.#options.run.workflow.onFailure === 'cancel') this.#tasks.cancelAll();
-  }
-
-  #fail(error: TaskError): AttemptResult {
-    return { kind: 'failed', error, retry: 'never' };
   }
 
   /** Runs the undo steps one after the other, even if some fail. Returns the failures of all steps and items. */

@@ -1,3 +1,4 @@
+import { isRecord } from '@reeve/base';
 import { type Call, hasResult, isFailure } from '@reeve/run-log';
 import { toWaitMs } from './steps/step-settings.ts';
 import { readKeyStep } from './steps/step-task.ts';
@@ -5,7 +6,6 @@ import { splitPayload } from './task-template.ts';
 import {
   type AnyStep,
   hasBranching,
-  isRecord,
   type SignalStep,
   type SleepStep,
   type StepName,

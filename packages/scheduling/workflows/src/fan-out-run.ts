@@ -1,7 +1,8 @@
+import { isRecord } from '@reeve/base';
 import { FAN_OUT_ITEMS_MAX, type FanOutKind, isWorkflow } from '@reeve/tasks';
 import { parseRun } from './schema.ts';
 import type { TaskTemplate } from './task-template.ts';
-import { invalidWorkflow, isRecord, PARALLEL_DEFAULT, type Workflow } from './workflow.ts';
+import { invalidWorkflow, PARALLEL_DEFAULT, type Workflow } from './workflow.ts';
 
 /** The workflow of a sharded task or a broadcast. Its only step is named after its kind. */
 export interface FanOutRun {

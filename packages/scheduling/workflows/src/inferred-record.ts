@@ -1,7 +1,6 @@
 /* History keeps the tasks of a workflow, but not its record, and a record from the migration has no ends. */
 
-import { FamilyRecord, type JournalEntry, type TaskStatus } from '@reeve/tasks';
-import type { ChildTask } from './child-task.ts';
+import { FamilyRecord, type JournalEntry, type Outcome, type Tags, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { isItemCondition } from './condition.ts';
 import { sortTopologically } from './dependencies.ts';
 import { failuresAllowed } from './items.ts';
@@ -10,6 +9,19 @@ import { StepRules } from './steps/step-rules.ts';
 import { chooseTagNames, readStepTags, taskKey } from './steps/step-task.ts';
 import { hasPassed, isWaitStep, toStepName } from './wait-step.ts';
 import type { AnyStep, StepName, Workflow } from './workflow.ts';
+
+/** A task of a workflow. */
+export interface ChildTask {
+  readonly taskId: TaskId;
+  readonly tags: Tags | undefined;
+  readonly state: 'waiting' | 'running' | Outcome;
+  readonly submittedAt: number;
+  readonly attempts?: number | undefined;
+  readonly startedAt?: number | undefined;
+  readonly finishedAt?: number | undefined;
+  /** The error message, if it failed. */
+  readonly message?: string | undefined;
+}
 
 /** What is left of a run without a record. */
 export interface Traces {
@@ -134,8 +146,7 @@ function groupByStep(
   for (const child of children) {
     const { step, item = '' } = readStepTags(child.tags ?? {}, tagNames);
     if (step === undefined) continue;
-    const items = steps.get(step) ?? new Map<string, ChildTask>();
-    steps.set(step, items);
+    const items = steps.getOrInsertComputed(step, () => new Map());
     const earlier = items.get(item);
     if (earlier === undefined || earlier.submittedAt < child.submittedAt) items.set(item, child);
   }

@@ -1,6 +1,5 @@
 import type { ChildLink, FamilyRecord, JournalEntry, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
-import type { ChildTask } from './child-task.ts';
-import { inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
+import { type ChildTask, inferRecord, seemsStopped, toOutcome } from './inferred-record.ts';
 import { failuresAllowed } from './items.ts';
 import { SKIP_MESSAGES, type SkipReason, type StepOutcome } from './steps/step-outcome.ts';
 import { describeSkip, type Skip, StepRules } from './steps/step-rules.ts';

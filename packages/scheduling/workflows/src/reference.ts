@@ -1,6 +1,7 @@
+import { isRecord } from '@reeve/base';
 import { readContent } from '@reeve/base/values';
 import { type StepOutcome, toStepStatus, truncatedOutput } from './steps/step-outcome.ts';
-import { isRecord, type Reference, StepError, type StepName } from './workflow.ts';
+import { type Reference, StepError, type StepName } from './workflow.ts';
 
 /** The values that references resolve against. */
 export interface Scope {

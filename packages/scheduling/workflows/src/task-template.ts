@@ -1,6 +1,7 @@
+import { isRecord } from '@reeve/base';
 import { isWorkflow } from '@reeve/tasks';
 import { isReference } from './reference.ts';
-import { isRecord, type Step, StepError } from './workflow.ts';
+import { type Step, StepError } from './workflow.ts';
 
 /** The `task` of a step, which may still contain references. */
 export type TaskTemplate = Step['task'];

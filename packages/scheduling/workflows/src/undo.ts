@@ -7,7 +7,7 @@ import type { Item } from './items.ts';
 import type { Scope } from './reference.ts';
 import { type StepOutcome, toDiagnostics, toStepResult } from './steps/step-outcome.ts';
 import { resolveParallel } from './steps/step-settings.ts';
-import { type Step, StepError, type StepName, type Workflow } from './workflow.ts';
+import { orUndefined, type Step, StepError, type StepName, type Workflow } from './workflow.ts';
 
 /** An undo step and the step that it undoes. */
 export interface UndoPair {
@@ -36,12 +36,7 @@ export function listUndoPairs(workflow: Workflow): readonly UndoPair[] {
  * runs.
  */
 export function resolveUndoParallel({ step, undone }: UndoPair, scope: Scope): number {
-  try {
-    return resolveParallel(step.parallel === undefined ? undone : step, scope);
-  } catch (error) {
-    if (error instanceof StepError) return 1;
-    throw error;
-  }
+  return orUndefined(() => resolveParallel(step.parallel === undefined ? undone : step, scope)) ?? 1;
 }
 
 /**

@@ -1,5 +1,6 @@
 /* Decides the `version` of a definition that has none. A stored definition without one follows the rules of version 1. */
 
+import { isRecord } from '@reeve/base';
 import { BRANCHING_VERSION } from '@reeve/tasks';
 import { findBranchingFeature } from './checks/check-branching.ts';
 import { listMisplacedConcats } from './checks/check-concat.ts';
@@ -13,7 +14,6 @@ import {
   hasBranching,
   invalidWorkflow,
   isCleanupStep,
-  isRecord,
   type StepName,
   type Workflow,
 } from './workflow.ts';

@@ -38,7 +38,7 @@ export class WorkflowState {
     for (const [name, dependencies] of this.dependencies) {
       this.#unfinishedDependencies.set(name, dependencies.length);
       if (dependencies.length === 0) this.#ready.push(name);
-      for (const other of dependencies) this.#dependents.set(other, [...(this.#dependents.get(other) ?? []), name]);
+      for (const other of dependencies) this.#dependents.getOrInsert(other, []).push(name);
     }
   }
 

@@ -143,6 +143,16 @@ export class StepError extends CodedError<{
   readonly code: 'reference_missing' | 'output_truncated' | 'output_invalid' | 'value_invalid' | 'no_list' | 'too_wide';
 }> {}
 
+/** Returns undefined if `compute` throws a `StepError`. */
+export function orUndefined<T>(compute: () => T): T | undefined {
+  try {
+    return compute();
+  } catch (error) {
+    if (error instanceof StepError) return undefined;
+    throw error;
+  }
+}
+
 export function invalidWorkflow(message: string): WorkflowError {
   return new WorkflowError({ code: 'invalid_workflow' }, message);
 }
@@ -155,10 +165,6 @@ export function isCleanupStep({ run = 'succeeded', undoes }: AnyStep): boolean {
 /** Whether the rules of version 3 apply. A nested workflow has a version of its own. */
 export function hasBranching({ version = 1 }: Workflow): boolean {
   return version >= BRANCHING_VERSION;
-}
-
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** The newest format version that this release runs. */

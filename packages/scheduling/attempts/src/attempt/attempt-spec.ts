@@ -1,36 +1,25 @@
 import type { NodeCipher } from '@reeve/sdk-core/encryption';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk-core/in-handler';
-import type { BlobReference, Devices, RecordedPayload, TaskId, TaskSpec, Work } from '@reeve/tasks';
+import type { BlobReference, Devices, RecordedPayload, TaskSpec, Work } from '@reeve/tasks';
 import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
 import type { DurableAnswer, DurableRequest } from '../journal/durable-messages.ts';
-import type { OutputPiece, RunMessage, SaveAnswer } from './messages.ts';
+import type { AttemptFacts, OutputPiece, ProgressReport, RunMessage, SaveAnswer } from './messages.ts';
 
 /** One attempt that this worker has to run. Pools and executors compare these by identity. */
-export interface AttemptSpec {
-  readonly taskId: TaskId;
-  readonly workerId: string;
-  /** The release of that worker, if it has one. */
-  readonly release?: string | undefined;
-  readonly queue: string;
+export interface AttemptSpec extends AttemptFacts {
   /** Default, for an attempt without a stored task: when it starts. */
   readonly submittedAt?: number | undefined;
-  readonly attempt: number;
-  /** The fencing token: the czxid of the assignment. */
-  readonly fence: number;
   /** The batch that delivered the task, even if it has since become an assignment of its own. */
   readonly batch?: string | undefined;
   /** Shared by the attempts that go into one call of a batch handler. */
   readonly bundleId?: string | undefined;
   /** Set if it stands for that call towards an executor. */
   readonly items?: readonly AttemptSpec[] | undefined;
-  readonly timeoutMs: number;
   /** The session replaces a reference with its payload before the attempt starts, and likewise in `checkpoint`. */
   work: Work;
   readonly repeat: TaskSpec['repeat'];
   /** `announced`: the start must be recorded before the attempt runs. */
   readonly start?: 'announced' | undefined;
-  readonly schedule?: TaskSpec['schedule'] | undefined;
-  readonly shard?: TaskSpec['shard'] | undefined;
   readonly needs?: TaskSpec['needs'] | undefined;
   /** Set if it counts towards a limit of the cluster: it has keys or resources, or its queue has a concurrency limit. */
   readonly holdsLimits?: true | undefined;
@@ -40,8 +29,6 @@ export interface AttemptSpec {
   readonly encryptionKeyId?: string | undefined;
   /** Set for an encrypted task once `work` and `checkpoint` are decrypted. Never for an HTTP worker, which has its own. */
   cipher?: NodeCipher | undefined;
-  readonly trace?: TaskSpec['trace'] | undefined;
-  readonly tags?: TaskSpec['tags'] | undefined;
   readonly fairnessKey?: string | undefined;
   readonly retainMs?: TaskSpec['retainMs'] | undefined;
   readonly pinnedTo?: string | undefined;
@@ -49,8 +36,6 @@ export interface AttemptSpec {
   readonly isChild?: true | undefined;
   /** Number of retries that the policy allows if this attempt fails. Default: 0. */
   readonly retriesLeft?: number | undefined;
-  /** Number of earlier attempts that were deferred. Default: 0. */
-  readonly deferrals?: number | undefined;
   /** Number of attempts that only resumed the task, including this one. Default: 0. */
   readonly resumptions?: number | undefined;
   /** Number of the run, which each manual retry raises. The first is 0. */
@@ -67,8 +52,6 @@ export interface AttemptSpec {
   queuedMs: number;
   /** Whether the task may have chunks that a new start makes void. */
   hasStreams?: boolean | undefined;
-  /** Whether an earlier attempt ran it as a durable task. */
-  readonly hasJournal?: boolean | undefined;
 }
 
 /** The worker's services for running attempts. */
@@ -85,7 +68,7 @@ export interface AttemptRequests {
   /** Resolves when the attempt's stream writes are stored, or with the reason why they are not. */
   flush(spec: AttemptSpec): Promise<StreamFailure | undefined>;
   output(spec: AttemptSpec, pieces: readonly OutputPiece[]): void;
-  progress(spec: AttemptSpec, progress: { readonly fraction: number; readonly note: string }): void;
+  progress(spec: AttemptSpec, progress: ProgressReport): void;
 }
 
 /** @param n the sequence number of the attempt within its runner */

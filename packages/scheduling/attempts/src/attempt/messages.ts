@@ -12,40 +12,45 @@ import type {
 import type { StreamFailure, StreamWrite } from '@reeve/tasks/streams';
 import type { DurableAnswer, DurableRequest } from '../journal/durable-messages.ts';
 
-/** Starts an attempt. `n` is its sequence number within the runner. */
-export interface RunMessage {
-  readonly kind: 'run';
-  readonly n: number;
+/** What the worker and the process of the handler both know about an attempt. */
+export interface AttemptFacts {
   readonly taskId: TaskId;
   readonly queue: string;
-  readonly submittedAt: number;
   readonly attempt: number;
   readonly workerId: string;
   /** The release of that worker, if it has one. */
   readonly release?: string | undefined;
+  /** The fencing token: the czxid of the assignment. */
   readonly fence: number;
   /** 0 means no timeout. */
   readonly timeoutMs: number;
-  readonly work: Work;
   /** The schedule tick that submitted the task. */
   readonly schedule?: ScheduleTick | undefined;
   readonly shard?: Shard | undefined;
-  readonly devices?: Devices | undefined;
   /** The span that submitted the task. */
   readonly trace?: TraceContext | undefined;
+  readonly tags?: Readonly<Record<string, string>> | undefined;
+  /** Number of earlier attempts that were deferred. Default: 0. */
+  readonly deferrals?: number | undefined;
+  /** Whether an earlier attempt ran it as a durable task. */
+  readonly hasJournal?: boolean | undefined;
+}
+
+/** Starts an attempt. `n` is its sequence number within the runner. */
+export interface RunMessage extends AttemptFacts {
+  readonly kind: 'run';
+  readonly n: number;
+  readonly submittedAt: number;
+  readonly work: Work;
+  readonly devices?: Devices | undefined;
   /** The latest checkpoint. */
   readonly saved?: unknown;
   /** What the schema of a plain handler made of the payload in an attempt before 2.0. */
   readonly savedPayload?: RecordedPayload | undefined;
-  readonly tags?: Readonly<Record<string, string>> | undefined;
   /** Number of retries that the policy allows if this attempt fails. Undefined for an at-most-once task. */
   readonly retriesLeft?: number | undefined;
-  /** Number of earlier attempts that were deferred. Default: 0. */
-  readonly deferrals?: number | undefined;
   /** Whether the task may have chunks that this start makes void. */
   readonly hasStreams?: boolean | undefined;
-  /** Whether an earlier attempt ran it as a durable task. */
-  readonly hasJournal?: boolean | undefined;
   /** Its worker encrypts all that it reports, so no text of it may go to the worker's log or to a trace. */
   readonly isEncrypted?: true | undefined;
   /** Its key, unless the process that has it is an HTTP worker. */
@@ -65,6 +70,8 @@ export interface OutputPiece {
   /** Set if a replay writes it again. Says how to recognise it then. */
   readonly replay?: ReplayPosition | 'same text';
 }
+
+export type ProgressReport = Readonly<{ fraction: number; note: string }>;
 
 /** `taken`: the state was not written, because the attempt no longer owns the task. `refused`: why it is too large. */
 export type SaveAnswer = 'saved' | 'taken' | { readonly refused: string };

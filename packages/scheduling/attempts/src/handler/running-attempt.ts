@@ -426,7 +426,5 @@ export class RunningAttempt {
 
 /** The distinct names of the handlers that these attempts run. */
 export function handlerNames(attempts: Iterable<RunningAttempt>): readonly string[] {
-  return [
-    ...new Set([...attempts].flatMap(({ message: { work } }) => (work.kind === 'handler' ? [work.handler] : []))),
-  ];
+  return [...new Set([...attempts].map(({ handler }) => handler))];
 }

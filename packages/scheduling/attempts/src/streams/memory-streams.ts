@@ -35,9 +35,7 @@ export class MemoryStreams {
     const streams = new Map<string, unknown[]>();
     const listed = this.#head && listStreamEvents([...this.#sealed, this.#head], STREAM_START);
     for (const event of listed?.events ?? []) {
-      if (event.type !== 'chunk') continue;
-      if (!streams.has(event.stream)) streams.set(event.stream, []);
-      streams.get(event.stream)?.push(decodeValue(event.value, 'chunk'));
+      if (event.type === 'chunk') streams.getOrInsert(event.stream, []).push(decodeValue(event.value, 'chunk'));
     }
     return Object.fromEntries(streams);
   }

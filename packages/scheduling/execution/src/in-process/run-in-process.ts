@@ -12,13 +12,16 @@ import {
 } from '@reeve/sdk-core/connecting';
 import { openKeyring } from '@reeve/sdk-core/encryption';
 import {
+  defineWorker,
   type FailedAttempt,
   type HandlerFunction,
+  handlersOf,
+  isWorkerDefinition,
   type RunContext,
   StepFailedError,
   type WorkerDefinition,
 } from '@reeve/sdk-core/handlers';
-import { warnOnce } from '@reeve/sdk-core/in-handler';
+import { requireKnownOptions, warnOnce } from '@reeve/sdk-core/in-handler';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';
@@ -29,7 +32,6 @@ import { isCallerAborted } from './in-process-executor.ts';
 import { createInProcessPool } from './in-process-pool.ts';
 import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
 import { ShutdownSignals } from './shutdown-signals.ts';
-import { splitArguments } from './split-arguments.ts';
 
 const CONCURRENCY = 10;
 const SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT'];
@@ -195,4 +197,65 @@ function loggerWithErrorListener(logger: Logger, onError: OnError): Logger {
   };
   const [debug, info] = [logger.debug.bind(logger), logger.info.bind(logger)];
   return { debug, info, warn: forward('warn'), error: forward('error') };
+}
+
+/** The arguments of `runWorker()`, separated into what to run and how to run it. */
+interface SplitArguments {
+  readonly definition: WorkerDefinition;
+  readonly settings: WorkerRunSettings;
+}
+
+const SETTINGS = [
+  'connect',
+  'root',
+  'namespace',
+  'auth',
+  'tls',
+  'encryption',
+  'logger',
+  'concurrency',
+  'queues',
+  'name',
+  'fleet',
+  'release',
+  'pinnedOnly',
+  'labels',
+  'resources',
+  'devices',
+  'sessionTimeoutMs',
+  'startTimeoutMs',
+  'graceMs',
+  'drainMs',
+  'resultBytesMax',
+  'signals',
+  'onError',
+] satisfies (keyof WorkerRunSettings)[];
+
+/** @throws ReeveError if there is no handler, or one requires its own process */
+function splitArguments(given: ProgramWorkerOptions | WorkerDefinition, more: WorkerRunSettings): SplitArguments {
+  const { handlers, middleware, onStart, onStop, ...rest } = given;
+  requireKnownOptions(rest, { of: 'runWorker()', known: [...SETTINGS, 'handlers', 'middleware', 'onStart', 'onStop'] });
+  requireKnownOptions(more, { of: 'runWorker()', known: SETTINGS });
+  if (isWorkerDefinition(given)) {
+    // Defined again, because an application may have spread the definition and replaced parts of it.
+    const { onError: _, ...settings } = rest;
+    const definition = defineWorker({ handlers, middleware, onStart, onStop, onError: given.onError });
+    return { definition: requireShared(definition), settings: { ...settings, ...more } };
+  }
+  // Plain options may hold a whole module, whose other exports are skipped.
+  const found = handlersOf(handlers ?? {});
+  if (found.size === 0) {
+    const message = 'At least one handler is required, as in runWorker({ handlers: { resize } })';
+    throw new ReeveError({ code: 'invalid_argument', advice: 'For class instances, use defineWorker().' }, message);
+  }
+  const definition = defineWorker({ handlers: Object.fromEntries(found), middleware, onStart, onStop });
+  return { definition: requireShared(definition), settings: { ...(rest as WorkerRunSettings), ...more } };
+}
+
+function requireShared(definition: WorkerDefinition): WorkerDefinition {
+  const isolated = Object.entries(definition.handlers).find(([, { isolate }]) => isolate === true);
+  if (isolated === undefined) return definition;
+  const advice = 'Remove "isolate", or run the handler with "reeve worker --handlers".';
+  const message = `The handler "${isolated[0]}" sets "isolate", which runWorker() does not support`;
+  throw new ReeveError({ code: 'invalid_argument', advice }, message);
 }

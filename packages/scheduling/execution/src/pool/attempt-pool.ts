@@ -35,7 +35,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   readonly #events: PoolEvents;
   readonly #executors: readonly Executor[];
   readonly #supervisor: Supervisor | undefined;
-  readonly #gate: StartGate;
+  readonly #gate = new StartGate();
   readonly #devices: DevicePool<AttemptSpec>;
   readonly #bundles = new BundleAttempts();
   #queue = new Map<TaskId, AttemptSpec>();
@@ -62,7 +62,6 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
     this.#devices = new DevicePool(devices);
     this.#events = events;
     this.requests = shareReports(events.requests);
-    this.#gate = new StartGate({ announce: events.announceStart, onSettled: () => this.wake() });
     const { executors, supervisor } = createExecutors(this);
     this.#executors = executors;
     this.#supervisor = supervisor;
@@ -311,7 +310,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
       if (gate === 'unannounced') {
         // An announced attempt counts as started, so it is announced only when it can start at once.
         if (this.#slotsUsed() >= this.slotsMax || executor?.prepare?.(spec) === false) break;
-        this.#gate.announce(spec);
+        this.#gate.hold(spec, this.#events.announceStart(spec), () => this.wake());
         continue;
       }
       if (executor !== undefined && !this.#tryStart(spec, executor)) break;

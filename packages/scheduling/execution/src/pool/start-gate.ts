@@ -3,23 +3,13 @@ import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
 /** `withheld`: the attempt must not start, because its assignment is gone or cancelled. */
 export type StartAnswer = 'announced' | 'withheld';
 
-export interface StartGateOptions {
-  readonly announce: (spec: AttemptSpec) => Promise<StartAnswer>;
-  readonly onSettled: () => void;
-}
-
 /**
  * Holds at-most-once attempts back until their start is recorded. If the worker dies, an announced attempt is lost, while an
  * unannounced one has certainly not started and can be reassigned.
  */
 export class StartGate {
-  readonly #options: StartGateOptions;
   readonly #answers = new WeakMap<AttemptSpec, StartAnswer | 'pending'>();
   #pending = 0;
-
-  constructor(options: StartGateOptions) {
-    this.#options = options;
-  }
 
   /** Announcements in flight. Each reserves a slot. */
   get pending(): number {
@@ -34,14 +24,14 @@ export class StartGate {
   }
 
   /** A withheld attempt stays queued until the session aborts it or hands it back. */
-  announce(spec: AttemptSpec): void {
+  hold(spec: AttemptSpec, announced: Promise<StartAnswer>, onSettled: () => void): void {
     this.#pending += 1;
     this.#answers.set(spec, 'pending');
     const settle = (answer: StartAnswer) => {
       this.#pending -= 1;
       this.#answers.set(spec, answer);
-      this.#options.onSettled();
+      onSettled();
     };
-    this.#options.announce(spec).then(settle, () => settle('withheld'));
+    announced.then(settle, () => settle('withheld'));
   }
 }

@@ -26,23 +26,7 @@ export interface WorkerPool {
   /** The handlers whose queued attempts count as extra slots too, because they wait behind the handler's limit meanwhile. */
   readonly stalledHandlers?: readonly string[];
   /** The loaded handlers, or those that an HTTP worker has registered. */
-  readonly handlers?: Pick<
-    HandlerCatalog,
-    | 'hasDurableFallback'
-    | 'declared'
-    | 'findBatch'
-    | 'findDefaults'
-    | 'findKeys'
-    | 'findProblem'
-    | 'findSubmitOnly'
-    | 'isDurable'
-    | 'isPinned'
-    | 'onceNames'
-    | 'offers'
-    | 'pinnedNames'
-    | 'queues'
-    | 'sensitive'
-  >;
+  readonly handlers: HandlerCatalog;
   /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;
   /** Queues an attempt. Attempts start in this order. */

@@ -1,6 +1,7 @@
 import {
   type AttemptResult,
   abortError,
+  failed,
   notDurableFailure,
   reassignedResult,
   timeoutError,
@@ -292,12 +293,7 @@ export class RemotePool implements WorkerPool {
   #drop(given: Delivery | undefined): void {
     if (given === undefined) return;
     const message = 'The worker accepted the task and then stopped reporting it';
-    this.end(given, {
-      kind: 'failed',
-      error: { code: 'handler_exited', message },
-      retry: 'policy',
-      startedAt: given.at,
-    });
+    this.end(given, { ...failed('handler_exited', message, 'policy'), startedAt: given.at });
   }
 
   #remove(given: Delivery): void {

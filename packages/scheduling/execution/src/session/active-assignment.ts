@@ -44,7 +44,6 @@ export interface ActiveAssignment {
   /** The record that preceded this assignment. */
   readonly retryRecord: RetryRecord | undefined;
   readonly parent: TaskId | undefined;
-  readonly retainMs: Attempt['retainMs'];
   readonly keys: readonly string[] | undefined;
   readonly keepOrder: Attempt['keepOrder'];
   /** The keys that the task kept while it waited for this attempt. */
@@ -96,7 +95,6 @@ export function toActiveAssignment(
     resumed: task.resumed,
     retryRecord: task.retry,
     parent: spec?.value.parent,
-    retainMs: spec?.value.retainMs,
     keys: spec?.value.keys,
     keepOrder: spec?.value.keepOrder,
     keptKeys: task.progress?.keptKeys,
@@ -170,51 +168,36 @@ function toAttemptSpec(
 
 /** `startedAt` is on the coordinator's clock. */
 export function toAttempt(
-  {
-    taskId,
-    assignment,
-    history,
-    resumed,
-    parent,
-    retainMs,
-    keys,
-    keepOrder,
-    keptKeys,
-    batch,
-    output,
-    attemptSpec,
-    retryRecord,
-  }: ActiveAssignment,
+  active: ActiveAssignment,
   result: AttemptResult,
   { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
+  const { output, attemptSpec } = active;
   const isHealthy = result.kind === 'succeeded' || result.retry === 'resume';
   // A command's result or error has both streams, so its log is needed only for their order.
   const isCommand = attemptSpec?.work.kind === 'command';
   const logged = isCommand && !output?.isInterleaved ? undefined : output;
   const recorded = logged?.finish(isHealthy && !isCommand ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
-  const { host, release } = origin;
-  const deferrals = attemptSpec?.deferrals;
   return {
-    taskId,
+    taskId: active.taskId,
     workerId,
-    assignment,
-    host,
-    release,
-    history,
-    resumed,
-    parent,
+    assignment: active.assignment,
+    host: origin.host,
+    release: origin.release,
+    history: active.history,
+    resumed: active.resumed,
+    parent: active.parent,
     log: recorded?.log,
     logBytes: recorded?.logBytes,
     logged: recorded?.logged,
-    retainMs,
+    retainMs: attemptSpec?.retainMs,
     startedAt,
-    batch,
-    deferrals,
-    spares: retryRecord?.spares,
-    keys,
-    keepOrder,
-    keptKeys,
+    batch: active.batch,
+    deferrals: attemptSpec?.deferrals,
+    spares: active.retryRecord?.spares,
+    keys: active.keys,
+    keepOrder: active.keepOrder,
+    keptKeys: active.keptKeys,
   };
 }
 

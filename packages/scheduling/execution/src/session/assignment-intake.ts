@@ -11,41 +11,26 @@ import {
   type RecordResult,
   type TaskError,
   type TaskId,
-  type WorkerOrigin,
 } from '@reeve/tasks';
 import { hasWrongKey } from '@reeve/tasks/encrypted';
-import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, isWorkflow, toActiveAssignment, validateAssignment } from './active-assignment.ts';
 import { AssignmentWatcher } from './assignment-watcher.ts';
 import { BundleGatherer } from './bundle-gatherer.ts';
-import type { DurableAssignments } from './durable-assignments.ts';
 import type { HeldAssignments } from './held-assignments.ts';
 import { Lateness } from './lateness.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import { findPinError, isPinnedElsewhere } from './pinned-work.ts';
-import type { SessionPhase, WorkerSessionOptions } from './session-options.ts';
+import type { SessionParts } from './session-options.ts';
 import { findBatchError, findDefaultsError, fitsHandler, withHandlerDefaults } from './task-defaults.ts';
-import type { ValueTransfers } from './value-transfers.ts';
-import type { WorkerRegistration } from './worker-registration.ts';
 
 /** Assignments beyond this number are handed back at once. */
 const ASSIGNMENTS_MAX = 20_000;
 /** A missing key is logged at most this often, however many tasks wait for it. */
 const KEY_WARNING_MS = 60_000;
 
-interface AssignmentIntakeOptions
-  extends Pick<
-    WorkerSessionOptions,
-    'client' | 'store' | 'pool' | 'settings' | 'logger' | 'nameSkippedUndos' | 'remote'
-  > {
+interface AssignmentIntakeOptions extends SessionParts {
   readonly held: HeldAssignments;
-  readonly values: AttemptValues;
-  readonly transfers: ValueTransfers;
-  readonly durable: DurableAssignments;
-  readonly registration: WorkerRegistration;
   readonly lease: LeaseKeeper;
-  readonly origin: WorkerOrigin;
-  readonly phase: () => SessionPhase;
   readonly countSlots: () => number;
 }
 
@@ -56,10 +41,6 @@ export class AssignmentIntake {
   readonly #options: AssignmentIntakeOptions;
   readonly #workerId: string;
   readonly #held: HeldAssignments;
-  readonly #values: AttemptValues;
-  readonly #transfers: ValueTransfers;
-  readonly #durable: DurableAssignments;
-  readonly #registration: WorkerRegistration;
   readonly #lateArrivals = new Lateness();
   #keyWarnedMs = Number.NEGATIVE_INFINITY;
 
@@ -68,10 +49,6 @@ export class AssignmentIntake {
     this.#options = options;
     this.#workerId = store.workerId;
     this.#held = options.held;
-    this.#values = options.values;
-    this.#transfers = options.transfers;
-    this.#durable = options.durable;
-    this.#registration = options.registration;
     this.watcher = new AssignmentWatcher({
       client,
       store,
@@ -94,7 +71,7 @@ export class AssignmentIntake {
     if (assignment.value.batch !== undefined && wasKnown) return this.#onBatchDissolved(taskId, assignment);
     if (this.#held.writer.has(taskId)) return this.watcher.defer(task);
     if (previous !== undefined) this.#held.drop(taskId);
-    this.#registration.observeTime(assignment.ctime);
+    this.#options.registration.observeTime(assignment.ctime);
     const receiver = { workerId: this.#workerId, release: this.#options.origin.release };
     const active = toActiveAssignment(withHandlerDefaults(task, this.#options.pool), receiver, performance.now());
     this.#held.add(active);
@@ -113,7 +90,8 @@ export class AssignmentIntake {
       findPinError(task, receiver.release, pool) ??
       findBatchError(task, pool) ??
       findDefaultsError(task, { handlers: pool.handlers, hasBegun: active.hasBegun });
-    if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
+    if (active.assignment.cancel === 'requested' && !this.#options.durable.needsCleanUp(active))
+      this.#cancelUnstarted(active);
     else if (error !== undefined) this.#failUnstarted(active, error);
     else if (active.attemptSpec !== undefined) this.#findKey(active, active.attemptSpec, task);
   }
@@ -140,7 +118,7 @@ export class AssignmentIntake {
   #continue(active: ActiveAssignment, next: () => void): void {
     if (this.#held.all.get(active.taskId) !== active || active.phase !== 'open') return;
     if (this.#options.phase() !== 'accepting') this.#held.handBackOne(active);
-    else if (active.assignment.cancel === 'requested' && !this.#durable.needsCleanUp(active))
+    else if (active.assignment.cancel === 'requested' && !this.#options.durable.needsCleanUp(active))
       this.#cancelUnstarted(active);
     else next();
   }
@@ -149,14 +127,9 @@ export class AssignmentIntake {
     this.#held.awaitKey(active);
     if (performance.now() - this.#keyWarnedMs < KEY_WARNING_MS) return;
     this.#keyWarnedMs = performance.now();
-    const facts = {
-      workerId: this.#workerId,
-      taskId: active.taskId,
-      keyId: active.attemptSpec?.encryptionKeyId,
-      reason,
-    };
+    const keyId = active.attemptSpec?.encryptionKeyId;
     this.#options.logger.warn(
-      { event: 'encryption_key_missing', ...facts },
+      { event: 'encryption_key_missing', workerId: this.#workerId, taskId: active.taskId, keyId, reason },
       'cannot run a task without its encryption key; handing it back',
     );
   }
@@ -176,11 +149,11 @@ export class AssignmentIntake {
     const { pool } = this.#options;
     if (cipher && stored.kind === 'found' && hasWrongKey({ key: cipher.keyId, check: cipher.check }, stored.value))
       return this.#awaitKey(active, 'The worker has another key under this id.');
-    if (!this.#values.needsLoad(spec) || pool.wasDelivered?.(spec) === true)
+    if (!this.#options.values.needsLoad(spec) || pool.wasDelivered?.(spec) === true)
       return this.#decryptAndStart(active, spec, cipher);
     const isOrdered = stored.kind === 'found' && (hasSerialKey(stored.value) || stored.value.unique !== undefined);
-    this.#transfers.download(active, {
-      isCached: isWorkflow(active) || pool.handlers?.isDurable(spec) === true,
+    this.#options.transfers.download(active, {
+      isCached: isWorkflow(active) || pool.handlers.isDurable(spec),
       mayDefer: !active.hasBegun && !isOrdered,
       toFinalError: async (error, signal) =>
         (await this.#options.nameSkippedUndos?.(active.taskId, error, signal)) ?? error,
@@ -191,7 +164,7 @@ export class AssignmentIntake {
         else
           this.#held.handBackOne(active, {
             ...NOT_STARTED,
-            notBefore: Math.ceil(this.#registration.clock.now() + end.delayMs),
+            notBefore: Math.ceil(this.#options.registration.clock.now() + end.delayMs),
             lastError: end.error,
           });
       },
@@ -244,10 +217,11 @@ export class AssignmentIntake {
     if (active?.phase !== 'open' || assignment.kind !== 'found' || assignment.czxid !== active.czxid) return;
     if (assignment.value.cancel !== 'requested' || active.attemptSpec === undefined) return;
     active.assignment = assignment.value;
-    const transfer = this.#transfers.find(active);
+    const transfer = this.#options.transfers.find(active);
     // A durable task whose result is being uploaded has to watch for a forced cancellation.
-    if (transfer === undefined || (transfer === 'upload' && this.#durable.isDurable(active))) this.#cancel(active);
-    else if (transfer === 'download' && !this.#durable.needsCleanUp(active)) this.#cancelUnstarted(active);
+    if (transfer === undefined || (transfer === 'upload' && this.#options.durable.isDurable(active)))
+      this.#cancel(active);
+    else if (transfer === 'download' && !this.#options.durable.needsCleanUp(active)) this.#cancelUnstarted(active);
   }
 
   #cancel(active: ActiveAssignment): void {
@@ -256,14 +230,15 @@ export class AssignmentIntake {
       { event: 'cancel_requested', workerId: this.#workerId, taskId },
       'cancelling a running task',
     );
-    this.#durable.cancel(active, assignment.cancellation ?? {});
+    this.#options.durable.cancel(active, assignment.cancellation ?? {});
   }
 
   /** Whether a rate-limited task arrived too late for the tokens taken at its assignment. */
   #isLate(active: ActiveAssignment, since: number): boolean {
     const allowedMs = active.assignment.startWithinMs;
     return (
-      allowedMs !== undefined && this.#lateArrivals.isLate({ since, now: this.#registration.clock.now() }, allowedMs)
+      allowedMs !== undefined &&
+      this.#lateArrivals.isLate({ since, now: this.#options.registration.clock.now() }, allowedMs)
     );
   }
 

@@ -1,76 +1,55 @@
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { OutputPiece, SaveAnswer } from '@reeve/attempts/attempt/messages';
+import type { OutputPiece, ProgressReport, SaveAnswer } from '@reeve/attempts/attempt/messages';
 import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/durable-messages';
 import { retryBackoff } from '@reeve/attempts/retry-backoff';
-import { codeOf, type Logger, messageOf } from '@reeve/base';
+import { codeOf, messageOf } from '@reeve/base';
 import { retry } from '@reeve/base/async';
-import { isFinalBlobError, type WorkerStore } from '@reeve/task-store';
-import {
-  type CheckpointRecord,
-  isWorkflow,
-  STREAM_TAKEN,
-  type StreamFailure,
-  type StreamWrite,
-  type TaskId,
-} from '@reeve/tasks';
+import { isFinalBlobError } from '@reeve/task-store';
+import { type CheckpointRecord, isWorkflow, STREAM_TAKEN, type StreamFailure, type StreamWrite } from '@reeve/tasks';
 import type { StartAnswer } from '../pool/start-gate.ts';
-import type { StreamWriter } from '../streams/stream-writer.ts';
-import type { AttemptValues } from '../values/attempt-values.ts';
 import type { ActiveAssignment } from './active-assignment.ts';
-import type { DurableAssignments } from './durable-assignments.ts';
+import type { HeldAssignments } from './held-assignments.ts';
 import { Lateness } from './lateness.ts';
 import { OutputRecorder } from './output-recorder.ts';
-import type { ProgressWriter } from './progress-writer.ts';
-import type { ValueTransfers } from './value-transfers.ts';
+import type { SessionParts } from './session-options.ts';
 
 /** The refusals of a checkpoint after which its task is deferred: about 15 seconds. An HTTP worker's poll waits for them. */
 const REFUSALS_MAX = { local: 15, remote: 3 } as const;
 
-interface AttemptRequestsOptions {
+interface AttemptRequestsOptions extends SessionParts {
   readonly kind: keyof typeof REFUSALS_MAX;
-  readonly deferForRoom: (active: ActiveAssignment) => void;
-  /** The session's live assignments. */
-  readonly assignments: ReadonlyMap<TaskId, ActiveAssignment>;
-  readonly isOver: () => boolean;
-  readonly store: WorkerStore;
-  readonly values: AttemptValues;
-  readonly transfers: ValueTransfers;
-  readonly durable: DurableAssignments;
-  readonly streams: StreamWriter;
-  readonly progress: ProgressWriter;
-  /** The coordinators' clock. */
-  readonly clock: { now(): number };
-  readonly logger: Logger;
+  readonly held: HeldAssignments;
 }
 
 /** Serves the requests that a session's attempts make while they run, as long as they own their tasks. */
 export class AttemptRequests {
   readonly #options: AttemptRequestsOptions;
-  readonly #assignments: AttemptRequestsOptions['assignments'];
+  readonly #assignments: HeldAssignments['all'];
   /** Detects the start of a rate-limited task that was recorded too late for the tokens taken at its assignment. */
   readonly #lateness = new Lateness();
 
   constructor(options: AttemptRequestsOptions) {
     this.#options = options;
-    this.#assignments = options.assignments;
+    this.#assignments = options.held.all;
   }
 
   /** Records the start of an attempt, with retries. An attempt of an earlier session is withheld. */
   announceStart({ taskId, workerId, fence }: AttemptSpec): Promise<StartAnswer> {
-    const { store, clock, logger } = this.#options;
-    const since = clock.now();
+    const { store, registration, logger } = this.#options;
+    const since = registration.clock.now();
     const isActive = () => {
       const active = this.#assignments.get(taskId);
       return active?.phase === 'open' && active.attemptSpec?.fence === fence;
     };
     const announce = async (): Promise<StartAnswer> => {
-      if (this.#options.isOver() || workerId !== store.workerId) return 'withheld';
+      if (this.#options.phase() === 'over' || workerId !== store.workerId) return 'withheld';
       // The submitter of a child does not know that its handler has the default `once`.
       const parent = this.#assignments.get(taskId)?.parent;
       if (parent !== undefined) await store.markOnceAncestors(parent);
       const answer = await store.announceStart({ taskId, fence, isActive });
       const allowedMs = this.#assignments.get(taskId)?.assignment.startWithinMs;
-      const isLate = allowedMs !== undefined && this.#lateness.isLate({ since, now: clock.now() }, allowedMs);
+      const isLate =
+        allowedMs !== undefined && this.#lateness.isLate({ since, now: registration.clock.now() }, allowedMs);
       return isLate ? 'withheld' : answer;
     };
     return retry<StartAnswer>(announce, {
@@ -91,7 +70,7 @@ export class AttemptRequests {
     const { taskId, checkpoint } = spec;
     const active = this.#assignments.get(taskId);
     const isActive = () => active?.phase === 'open' && this.#assignments.get(taskId) === active;
-    const { store, values, logger, kind, deferForRoom } = this.#options;
+    const { store, values, logger, kind, held } = this.#options;
     let record = stored;
     let refusals = 0;
     const write = async (): Promise<SaveAnswer> => {
@@ -112,7 +91,7 @@ export class AttemptRequests {
         if (active.assignment.repeat === 'once') return 'saved';
         refusals += 1;
         if (refusals < REFUSALS_MAX[kind] || !isActive()) throw error;
-        deferForRoom(active);
+        held.deferForRoom(active);
         return 'taken';
       }
     };
@@ -158,12 +137,10 @@ export class AttemptRequests {
       : undefined;
   }
 
-  reportProgress(
-    { taskId }: AttemptSpec,
-    { fraction, note }: { readonly fraction: number; readonly note: string },
-  ): void {
+  reportProgress({ taskId }: AttemptSpec, { fraction, note }: ProgressReport): void {
     if (this.#assignments.get(taskId)?.phase !== 'open') return;
-    this.#options.progress.update(taskId, { fraction, ...(note !== '' && { note }), at: this.#options.clock.now() });
+    const { progress, registration } = this.#options;
+    progress.update(taskId, { fraction, ...(note !== '' && { note }), at: registration.clock.now() });
   }
 
   /** Keeps the tail of the output for the task's record. Returns the pieces that the log does not have yet. */

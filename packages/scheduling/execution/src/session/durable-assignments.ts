@@ -5,7 +5,7 @@ import type { DurableAnswer, DurableRequest } from '@reeve/attempts/journal/dura
 import { JournalValues } from '@reeve/attempts/values/journal-values';
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type BlobClient, JournalStore, PermitStore, readCancellation } from '@reeve/task-store';
+import { type BlobClient, JournalStore, PermitStore, readCancellation, WaitChecker } from '@reeve/task-store';
 import {
   type Attempt,
   type AttemptResult,
@@ -25,7 +25,7 @@ import { type ActiveAssignment, isWorkflow, withCancellation } from './active-as
 import { Lateness } from './lateness.ts';
 import { prepareRestart } from './prepare-restart.ts';
 import type { ProgressWriter } from './progress-writer.ts';
-import { type Suspension, SuspensionGate, type Verdict } from './suspension-gate.ts';
+import { checkSuspension, mayDeadlock, type Suspension, type Verdict } from './suspension-gate.ts';
 
 const RECHECK_MS_MIN = 2_000;
 
@@ -47,19 +47,18 @@ interface DurableTask {
   isReleased: boolean;
   /** Ends the wait of a cancelled task for a forced cancellation. */
   forceWait?: AbortController;
-  server: DurableServer | undefined;
-  cancellation: Cancellation | undefined;
+  server?: DurableServer;
+  cancellation?: Cancellation;
   /** Whether the attempt knew of the cancellation from its start. */
   beganCancelled: boolean;
   /** Present once the attempt has ended, while its suspension is checked or its undo recorded. Aborting it resumes the task. */
-  suspending: AbortController | undefined;
+  suspending?: AbortController;
 }
 
 /** The assignments of a worker session that run durable handlers and workflows: their cancellation and suspension. */
 export class DurableAssignments {
   readonly #options: DurableAssignmentsOptions;
   readonly #waiter: WakeWaiter;
-  readonly #gate: SuspensionGate;
   readonly #tasks = new Map<ActiveAssignment, DurableTask>();
   readonly #lateGrants = new Lateness();
   readonly #over = new AbortController();
@@ -69,7 +68,6 @@ export class DurableAssignments {
     this.#options = options;
     setMaxListeners(0, this.#over.signal);
     this.#waiter = new WakeWaiter(options);
-    this.#gate = new SuspensionGate(options);
   }
 
   /** Whether the assignment has begun to run, and so may have consumed the signal that woke it. */
@@ -96,7 +94,7 @@ export class DurableAssignments {
     if (this.#tasks.has(active)) return true;
     // Another console may have run the first steps of an HTTP worker's attempt.
     if (attemptSpec === undefined || !(hasBegun || this.#options.pool.wasDelivered?.(attemptSpec))) return false;
-    return isWorkflow(active) || this.#options.pool.handlers?.isDurable(attemptSpec) === true;
+    return isWorkflow(active) || this.#options.pool.handlers.isDurable(attemptSpec);
   }
 
   /** Whether the task is a workflow, or has begun with a durable handler. */
@@ -181,12 +179,13 @@ export class DurableAssignments {
     const { cancellation } = task;
     if (result.kind === 'succeeded' || result.wake === undefined) return result;
     const suspension = this.#toSuspension(active, task, result.wake);
-    if (this.#gate.isOpen(suspension)) return result;
+    if (!mayDeadlock(suspension)) return result;
     const suspending = new AbortController();
     task.suspending = suspending;
     // The attempt may have chosen its conditions before it knew of the cancellation.
     if (this.#isDraining || (cancellation !== undefined && !suspension.isCleaningUp)) suspending.abort();
-    void this.#gate.check(suspension, suspending.signal).then((verdict) => {
+    const checker = new WaitChecker(this.#options.client, this.#options.layout);
+    void checkSuspension(suspension, checker, suspending.signal).then((verdict) => {
       const decided = applyVerdict(result, verdict, this.#options.clock.now());
       const end = task.isReleased ? undefined : this.#undoFirst(active, task, decided);
       if (end !== undefined) this.#options.finish(active, end);
@@ -226,7 +225,7 @@ export class DurableAssignments {
     const { attemptSpec, hasBegun } = active;
     if (attemptSpec === undefined || hasBegun || this.findFirstRun(active) !== undefined) return false;
     const { pool } = this.#options;
-    return pool.handlers?.isDurable(attemptSpec) === true && pool.wasDelivered?.(attemptSpec) !== true;
+    return pool.handlers.isDurable(attemptSpec) && pool.wasDelivered?.(attemptSpec) !== true;
   }
 
   /** Requeues the tasks whose suspension is still being checked. */
@@ -270,18 +269,7 @@ export class DurableAssignments {
   }
 
   #ensureTask(active: ActiveAssignment): DurableTask {
-    let task = this.#tasks.get(active);
-    if (task === undefined) {
-      task = {
-        isReleased: false,
-        server: undefined,
-        cancellation: undefined,
-        beganCancelled: false,
-        suspending: undefined,
-      };
-      this.#tasks.set(active, task);
-    }
-    return task;
+    return this.#tasks.getOrInsertComputed(active, () => ({ isReleased: false, beganCancelled: false }));
   }
 
   #createServer(active: ActiveAssignment, task: DurableTask): DurableServer {

@@ -1,6 +1,6 @@
 import { abortError, type Failure, toFailure, toSuspension } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptSpec } from '@reeve/attempts/attempt/attempt-spec';
-import type { AttemptIdentity, BlobWaits, CompletionResult } from '@reeve/task-store';
+import type { AttemptIdentity, CompletionResult } from '@reeve/task-store';
 import {
   type AttemptResult,
   buildKeyWait,
@@ -9,18 +9,11 @@ import {
   NOT_STARTED,
   type RetryRecord,
   type TaskId,
-  type WorkerOrigin,
 } from '@reeve/tasks';
-import type { StreamWriter } from '../streams/stream-writer.ts';
-import type { AttemptValues } from '../values/attempt-values.ts';
 import { type ActiveAssignment, toAttempt, toAttemptReport } from './active-assignment.ts';
 import { CompletionWriter } from './completion-writer.ts';
-import type { DurableAssignments } from './durable-assignments.ts';
 import { logCompletion } from './log-completion.ts';
-import type { ProgressWriter } from './progress-writer.ts';
-import type { SessionPhase, WorkerSessionOptions } from './session-options.ts';
-import type { ValueTransfers } from './value-transfers.ts';
-import type { WorkerRegistration } from './worker-registration.ts';
+import type { SessionParts } from './session-options.ts';
 
 const RESTARTED = { code: 'handler_exited', message: "The handler's process ended before the attempt finished" };
 
@@ -31,17 +24,7 @@ const NO_ROOM: Failure = {
   tryAfterMs: 60_000,
 };
 
-interface HeldAssignmentsOptions
-  extends Pick<WorkerSessionOptions, 'store' | 'pool' | 'settings' | 'logger' | 'remote'> {
-  readonly values: AttemptValues;
-  readonly transfers: ValueTransfers;
-  readonly durable: DurableAssignments;
-  readonly streams: StreamWriter;
-  readonly progress: ProgressWriter;
-  readonly registration: WorkerRegistration;
-  readonly blobWaits: BlobWaits;
-  readonly origin: WorkerOrigin;
-  readonly phase: () => SessionPhase;
+interface HeldAssignmentsOptions extends SessionParts {
   /** Called when the end of an assignment is written, so that the task may be assigned again. */
   readonly onReleased: (taskId: TaskId) => void;
   /** Called when an assignment is no longer open. */
@@ -54,24 +37,12 @@ export class HeldAssignments {
   readonly writer: CompletionWriter;
   readonly #options: HeldAssignmentsOptions;
   readonly #workerId: string;
-  readonly #values: AttemptValues;
-  readonly #transfers: ValueTransfers;
-  readonly #durable: DurableAssignments;
-  readonly #streams: StreamWriter;
-  readonly #progress: ProgressWriter;
-  readonly #registration: WorkerRegistration;
   readonly #assignments = new Map<TaskId, ActiveAssignment>();
 
   constructor(options: HeldAssignmentsOptions) {
     const { store, logger } = options;
     this.#options = options;
     this.#workerId = store.workerId;
-    this.#values = options.values;
-    this.#transfers = options.transfers;
-    this.#durable = options.durable;
-    this.#streams = options.streams;
-    this.#progress = options.progress;
-    this.#registration = options.registration;
     this.writer = new CompletionWriter({
       store,
       logger,
@@ -106,37 +77,29 @@ export class HeldAssignments {
   ended(active: ActiveAssignment, result: AttemptResult): void {
     const missingKeyId = result.kind === 'failed' ? result.wake?.missingKeyId : undefined;
     if (missingKeyId !== undefined) return this.awaitKey(active, missingKeyId);
-    const end = this.#durable.ended(active, result);
+    const end = this.#options.durable.ended(active, result);
     if (end === undefined) return;
     if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#onAborted(active, end);
     else if (end.kind === 'failed' && end.error.code === 'worker_stopped') this.#onStopped(active, end);
-    else if (!this.#storesResult(active) || !this.#values.needsStore(end)) this.finish(active, end);
-    else this.#transfers.upload(active, end, (stored) => this.finish(active, stored));
+    else if (!this.#storesResult(active) || !this.#options.values.needsStore(end)) this.finish(active, end);
+    else this.#options.transfers.upload(active, end, (stored) => this.finish(active, stored));
   }
 
   /** The console has stored a large result that an HTTP worker has reported, or chosen to keep it inline. */
   #storesResult(active: ActiveAssignment): boolean {
-    return this.#options.remote === undefined || this.#durable.hasRun(active);
+    return this.#options.remote === undefined || this.#options.durable.hasRun(active);
   }
 
   finish(active: ActiveAssignment, result: AttemptResult): void {
     const { startedAt } = result;
-    const now = this.#registration.clock.now();
+    const { registration, origin, durable, progress } = this.#options;
+    const now = registration.clock.now();
     const started = startedAt === undefined ? undefined : now - Math.max(0, Date.now() - startedAt);
-    const plain = toAttempt(active, result, {
-      workerId: this.#workerId,
-      origin: this.#options.origin,
-      startedAt: started,
-    });
-    const durable = this.#durable.describe(active, result);
-    const attempt =
-      durable === undefined ? plain : { ...plain, ...durable, progress: this.#progress.find(active.taskId) };
-    const completion = completeAttempt(attempt, result, {
-      now,
-      lagMs: this.#registration.lagMs,
-      random: Math.random,
-      policy: active.retry,
-    });
+    const plain = toAttempt(active, result, { workerId: this.#workerId, origin, startedAt: started });
+    const details = durable.describe(active, result);
+    const attempt = details === undefined ? plain : { ...plain, ...details, progress: progress.find(active.taskId) };
+    const { lagMs } = registration;
+    const completion = completeAttempt(attempt, result, { now, lagMs, random: Math.random, policy: active.retry });
     active.phase = 'ending';
     if (completion.kind === 'final') this.#options.blobWaits.forget(active.taskId);
     this.#release(active);
@@ -173,7 +136,7 @@ export class HeldAssignments {
     const { pool } = this.#options;
     for (const active of this.#assignments.values()) {
       if (active.attemptSpec === undefined || active.assignment.repeat !== 'repeatable') continue;
-      if (this.#transfers.find(active) === undefined) pool.abort(active.attemptSpec, 'draining');
+      if (this.#options.transfers.find(active) === undefined) pool.abort(active.attemptSpec, 'draining');
       else this.#onStopped(active, toFailure(abortError('draining')));
     }
   }
@@ -181,9 +144,9 @@ export class HeldAssignments {
   /** @param deferral the record that delays a task that has not begun */
   handBackOne(active: ActiveAssignment, deferral?: RetryRecord): void {
     // The wake conditions in its retry record may no longer hold, so that record has to be replaced.
-    if (this.#durable.hasRun(active)) return this.finish(active, toSuspension({ until: 0 }));
+    if (this.#options.durable.hasRun(active)) return this.finish(active, toSuspension({ until: 0 }));
     // Only a retry record makes the next worker look for chunks to void.
-    if (this.#streams.has(active)) return this.finish(active, toFailure(RESTARTED, 'reassign'));
+    if (this.#options.streams.has(active)) return this.finish(active, toFailure(RESTARTED, 'reassign'));
     const { taskId, batch } = active;
     active.phase = 'returning';
     this.#release(active);
@@ -195,7 +158,7 @@ export class HeldAssignments {
   awaitKey(active: ActiveAssignment, keyId = active.attemptSpec?.encryptionKeyId): void {
     const { taskId, batch, retryRecord: retry, assignment } = active;
     const task = { ...active, retry, keyId, isCancelled: assignment.cancel === 'requested' };
-    const record = buildKeyWait(task, { now: this.#registration.clock.now(), random: Math.random });
+    const record = buildKeyWait(task, { now: this.#options.registration.clock.now(), random: Math.random });
     active.phase = 'returning';
     this.#release(active);
     this.writer.finish({ kind: 'retry', taskId, record, batch });
@@ -233,7 +196,7 @@ export class HeldAssignments {
 
   /** Resolves when all results are written. */
   flushed(): Promise<void> {
-    return this.#transfers.settled()?.then(() => this.writer.flushed()) ?? this.writer.flushed();
+    return this.#options.transfers.settled()?.then(() => this.writer.flushed()) ?? this.writer.flushed();
   }
 
   /** Forgets all assignments, when the session is over. */
@@ -243,9 +206,9 @@ export class HeldAssignments {
 
   /** Stops everything that serves the assignment. */
   #release(active: ActiveAssignment): void {
-    this.#durable.release(active);
-    this.#transfers.release(active);
-    this.#streams.release(active);
+    this.#options.durable.release(active);
+    this.#options.transfers.release(active);
+    this.#options.streams.release(active);
     this.#options.onClosed(active);
   }
 
@@ -260,7 +223,7 @@ export class HeldAssignments {
     const report = active?.report;
     this.#assignments.delete(taskId);
     if (active?.hasLeftoverAssignment === true) this.writer.handBack([taskId]);
-    this.#progress.forget(taskId);
+    this.#options.progress.forget(taskId);
     this.#options.remote?.onReleased(taskId, result);
     if (result === 'written' && report !== undefined) this.#options.settings.onAttempt(report);
     // Last, because this may start the next attempt of the task.

@@ -1,18 +1,10 @@
-import { codeOf, type Logger, messageOf } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import { codeOf, messageOf } from '@reeve/base';
 import { ConfigFollower } from '@reeve/configuration';
 import { configPath, resolveWorkerSettings, type WorkerLiveSettings, workerSettings } from '@reeve/tasks';
-import type { WorkerSettings } from '../worker/worker-options.ts';
+import type { WorkerSessionOptions } from './session-options.ts';
 
-export interface LiveSettingsOptions {
-  readonly client: Coordination;
-  readonly settings: WorkerSettings;
-  readonly logger: Logger;
+interface LiveSettingsOptions extends Pick<WorkerSessionOptions, 'client' | 'settings' | 'logger' | 'pool' | 'remote'> {
   readonly onChange: () => void;
-  /** Returns the default queues of the loaded handlers. */
-  readonly handlerQueues: () => readonly string[];
-  /** `off`: the worker is not listed among the followers of the configuration. */
-  readonly report: 'on' | 'off';
 }
 
 /**
@@ -32,7 +24,8 @@ export class LiveSettings {
       follow: ['workers'],
       id: name,
       labels: { ...labels, fleet },
-      report: options.report,
+      // An HTTP worker is not listed among the followers of the configuration.
+      report: options.remote === undefined ? 'on' : 'off',
     });
   }
 
@@ -41,8 +34,8 @@ export class LiveSettings {
   }
 
   get queues(): readonly string[] {
-    const { settings, handlerQueues } = this.#options;
-    const added = settings.servesHandlerQueues ? handlerQueues() : [];
+    const { settings, pool } = this.#options;
+    const added = settings.servesHandlerQueues ? pool.handlers.queues : [];
     return this.#current.queues ?? [...new Set([...settings.queues, ...added])];
   }
 

@@ -12,7 +12,7 @@ function describeMissingRelease(handler: string): string {
 
 /** @throws WorkerOptionsError if the worker has a pinned handler and no release */
 export function requireRelease({ labels }: WorkerSettings, { handlers }: Pool): void {
-  const [pinned] = handlers?.pinnedNames ?? [];
+  const [pinned] = handlers.pinnedNames;
   if (pinned !== undefined && !labels[RELEASE_LABEL])
     throw new WorkerOptionsError({ code: 'worker_options_invalid', option: 'release' }, describeMissingRelease(pinned));
 }
@@ -29,6 +29,6 @@ export function findPinError(
   { handlers }: Pool,
 ): TaskError | undefined {
   const work = release === undefined && spec.kind === 'found' ? spec.value.work : undefined;
-  if (work?.kind !== 'handler' || handlers?.isPinned(work) !== true) return undefined;
+  if (work?.kind !== 'handler' || !handlers.isPinned(work)) return undefined;
   return { code: 'spec_invalid', message: describeMissingRelease(work.handler) };
 }

@@ -1,10 +1,15 @@
 import type { Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { BlobWaits, CompletionResult, WorkerStore } from '@reeve/task-store';
-import type { TaskError, TaskId, WorkerRecord } from '@reeve/tasks';
+import type { TaskError, TaskId, WorkerOrigin, WorkerRecord } from '@reeve/tasks';
 import type { WorkerPool } from '../pool/worker-pool.ts';
+import type { StreamWriter } from '../streams/stream-writer.ts';
+import type { AttemptValues } from '../values/attempt-values.ts';
 import type { WorkerSettings } from '../worker/worker-options.ts';
-import type { DurableAssignmentsOptions } from './durable-assignments.ts';
+import type { DurableAssignments, DurableAssignmentsOptions } from './durable-assignments.ts';
+import type { ProgressWriter } from './progress-writer.ts';
+import type { ValueTransfers } from './value-transfers.ts';
+import type { WorkerRegistration } from './worker-registration.ts';
 
 export interface WorkerSessionOptions {
   readonly client: Coordination;
@@ -33,3 +38,16 @@ interface RemoteWorker extends Pick<WorkerRecord, 'host' | 'pid' | 'encryption'>
 }
 
 export type SessionPhase = 'accepting' | 'draining' | 'over';
+
+/** The options of a session, and the parts of it that serve every assignment. */
+export interface SessionParts extends WorkerSessionOptions {
+  readonly values: AttemptValues;
+  readonly blobWaits: BlobWaits;
+  readonly transfers: ValueTransfers;
+  readonly durable: DurableAssignments;
+  readonly streams: StreamWriter;
+  readonly progress: ProgressWriter;
+  readonly registration: WorkerRegistration;
+  readonly origin: WorkerOrigin;
+  readonly phase: () => SessionPhase;
+}

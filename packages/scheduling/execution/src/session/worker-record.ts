@@ -3,39 +3,29 @@ import type { TaskId, WorkerRecord } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 import type { WorkerSessionOptions } from './session-options.ts';
 
-export interface WorkerState extends Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'> {
-  readonly hasDurableFallback?: boolean | undefined;
-  readonly onceHandlers?: readonly string[] | undefined;
-  readonly pinnedHandlers?: readonly string[] | undefined;
-}
+type WorkerState = Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'>;
 
 /** Builds the record with which a worker registers. */
-export function workerRecord(settings: WorkerSettings, state: WorkerState): WorkerRecord {
-  const { handlers, startedAt, phase, hasDurableFallback, onceHandlers = [], pinnedHandlers = [] } = state;
+export function workerRecord(settings: WorkerSettings, { handlers, startedAt, phase }: WorkerState): WorkerRecord {
   const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs, resources, devices } = settings;
   const runs: WorkerRecord['runs'] = [
     ...(handlers.length > 0 ? (['handlers'] as const) : []),
     ...(commands === 'allowed' ? (['commands'] as const) : []),
   ];
-  const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
-  const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };
   return {
     host: hostname(),
     pid: process.pid,
-    ...(hasDurableFallback && { hasDurableFallback }),
     slots,
     queues,
     handlers,
-    ...(onceHandlers.length > 0 && { onceHandlers }),
-    ...(pinnedHandlers.length > 0 && { pinnedHandlers }),
     ...(settings.pinnedOnly && { pinnedOnly: true }),
     runs,
     phase,
     labels,
-    ...memory,
+    ...(memoryMaxMb !== undefined && { memoryMb: memoryMaxMb }),
     ...(resources && { resources }),
     ...(devices && { devices }),
-    ...logs,
+    ...(taskLogs?.address !== undefined && { logs: taskLogs.address }),
     fleet,
     startedAt,
   };
@@ -50,15 +40,17 @@ interface SessionState extends Pick<WorkerRecord, 'slots' | 'queues' | 'phase' |
 export function buildSessionRecord(options: WorkerSessionOptions, session: SessionState): WorkerRecord {
   const { settings, handlers, startedAt, pool, remote } = options;
   const { slots, queues, phase, host, awaitingStore, awaitingBlob } = session;
-  const { hasDurableFallback, declared, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers ?? {};
+  const { hasDurableFallback, declared, onceNames: onceHandlers, pinnedNames: pinnedHandlers } = pool.handlers;
   const { stalledHandlers = [] } = pool;
-  const subscribed = [...(pool.handlers?.offers ?? [])].flatMap(([event, offers]) =>
+  const subscribed = [...(pool.handlers.offers ?? [])].flatMap(([event, offers]) =>
     offers.map(({ handler }) => [handler, event]),
   );
-  const state = { handlers: handlers(), startedAt, phase, hasDurableFallback, onceHandlers, pinnedHandlers };
-  const record = workerRecord({ ...settings, slots, queues }, state);
+  const record = workerRecord({ ...settings, slots, queues }, { handlers: handlers(), startedAt, phase });
   return {
     ...record,
+    ...(hasDurableFallback && { hasDurableFallback }),
+    ...(onceHandlers.length > 0 && { onceHandlers }),
+    ...(pinnedHandlers.length > 0 && { pinnedHandlers }),
     // HTTP workers cannot run workflows.
     ...(remote === undefined && { workflows: 'run' }),
     ...(remote?.encryption && { encryption: remote.encryption }),

@@ -15,7 +15,7 @@ import { LeaseKeeper } from './lease-keeper.ts';
 import { LiveSettings } from './live-settings.ts';
 import { ProgressWriter } from './progress-writer.ts';
 import { tryRecordStop } from './record-stop.ts';
-import type { SessionPhase, WorkerSessionOptions } from './session-options.ts';
+import type { SessionParts, SessionPhase, WorkerSessionOptions } from './session-options.ts';
 import { ValueTransfers } from './value-transfers.ts';
 import { buildSessionRecord } from './worker-record.ts';
 import { WorkerRegistration } from './worker-registration.ts';
@@ -62,8 +62,8 @@ export class WorkerSession {
       logger,
       buildRecord: () => this.#record(),
       countSlots: () => this.slots,
-      findSensitive: () => options.pool.handlers?.sensitive,
-      findOffers: () => options.pool.handlers?.offers,
+      findSensitive: () => options.pool.handlers.sensitive,
+      findOffers: () => options.pool.handlers.offers,
     });
     this.#streams = new StreamWriter({ client, layout, workerId: this.workerId, kind, logger });
     const onData = () => this.#transfers.noteProgress();
@@ -80,14 +80,12 @@ export class WorkerSession {
     });
     const clock = { now: () => this.#registration.clock.now() };
     this.#durable = new DurableAssignments({
-      client,
+      ...options,
       layout,
       blobs,
       workerId: this.workerId,
-      pool: options.pool,
       progress: this.#progress,
       clock,
-      logger,
       awaitChild: options.awaitChild ?? (async () => {}),
       finish: (active, result) => this.#held.finish(active, result),
     });
@@ -106,16 +104,8 @@ export class WorkerSession {
     });
     this.#watcher = intake.watcher;
     this.#bundles = intake.bundles;
-    const isOver = () => this.#phase === 'over';
-    this.requests = new AttemptRequests({
-      ...parts,
-      assignments: this.#held.all,
-      isOver,
-      clock,
-      kind,
-      deferForRoom: (active) => this.#held.deferForRoom(active),
-    });
-    this.#live = this.#createLiveSettings();
+    this.requests = new AttemptRequests({ ...parts, held: this.#held, kind });
+    this.#live = new LiveSettings({ ...options, onChange: () => this.#onSettings() });
   }
 
   #createLeaseKeeper(): LeaseKeeper {
@@ -130,20 +120,7 @@ export class WorkerSession {
     });
   }
 
-  #createLiveSettings(): LiveSettings {
-    const { client, pool, settings, logger, remote } = this.#options;
-    return new LiveSettings({
-      handlerQueues: () => pool.handlers?.queues ?? [],
-      client,
-      settings,
-      logger,
-      onChange: () => this.#onSettings(),
-      report: remote === undefined ? 'on' : 'off',
-    });
-  }
-
-  /** The options that the parts which handle assignments have in common. */
-  #listParts() {
+  #listParts(): SessionParts {
     return {
       ...this.#options,
       values: this.values,

@@ -6,20 +6,20 @@ import type { OutputPiece } from '@reeve/attempts/attempt/messages';
 import { CodedError, type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls, Coordination, SessionKey } from '@reeve/client';
 import { START_TIMEOUT_MS } from '@reeve/client/retry-start';
+import type { ConnectOptions } from '@reeve/sdk/reeve';
 import { type EncryptionOptions, type NodeKeyring, openKeyring } from '@reeve/sdk-core/encryption';
 import {
-  type DeviceIds,
   hasStrayBlank,
   isQueueName,
   type Outcome,
   parseOffer,
   QUEUE_NAME_RULE,
   RELEASE_LABEL,
-  type ResourceAmounts,
   type ResourceOffer,
   VALUE_BYTES_MAX,
   type WorkerLiveSettings,
 } from '@reeve/tasks';
+import type { WorkerRunSettings } from '../in-process/program-worker-options.ts';
 import { findReleaseProblem, withReleaseVariable } from './worker-release.ts';
 
 /** An attempt whose result was recorded. */
@@ -72,8 +72,13 @@ export interface ServedTaskLogs {
   useSession?(client: Coordination): void;
 }
 
+type SharedOptions = Omit<WorkerRunSettings, keyof ConnectOptions | 'concurrency' | 'graceMs' | 'signals' | 'onError'>;
+
+/** The options that mean the same for `runWorker()`. */
+type CommonOptions = { [Option in keyof SharedOptions]: NonNullable<SharedOptions[Option]> };
+
 /** Only `connect` is required. */
-export interface WorkerOptions {
+export interface WorkerOptions extends CommonOptions {
   /** The coordinators, as `host:port,host:port/chroot`. */
   readonly connect: string;
   /** The root znode. Default: `/reeve`. */
@@ -84,16 +89,10 @@ export interface WorkerOptions {
   readonly tls?: ClientTls;
   /** The keys of encrypted tasks. Default: `REEVE_ENCRYPTION_KEY_FILE` and `REEVE_ENCRYPTION_KEY_ID`. */
   readonly encryption?: EncryptionOptions | undefined;
-  /** How long to keep retrying if the coordinators are unavailable at start-up. 0 means no limit. Default: 5 minutes. */
-  readonly startTimeoutMs?: number;
-  /** Prefix of the worker id. Default: the host name. */
-  readonly name?: string;
   /** Maximum number of concurrent attempts, each alone in a process. Default: 4. */
   readonly slots?: number;
   /** An alternative to `slots` for I/O-bound handlers, whose attempts then share a few processes. */
   readonly concurrency?: number;
-  /** The queues to take tasks from. Default: `default`, and the default queues of the handlers. */
-  readonly queues?: readonly string[];
   /** Paths of handler modules, in JavaScript or TypeScript. */
   readonly handlers?: readonly string[];
   /** `files`: reloads handlers as soon as their files change, instead of when the next process starts. */
@@ -102,19 +101,6 @@ export interface WorkerOptions {
   readonly check?: string;
   /** Whether the worker runs commands. Default: `refused`. */
   readonly commands?: 'allowed' | 'refused';
-  /** Default: `default`. */
-  readonly fleet?: string;
-  /** The name of the code that it runs, which becomes its label `release`. Default: that label, or `REEVE_RELEASE`. */
-  readonly release?: string;
-  /** Takes only the tasks that are pinned to its release. Default: false. */
-  readonly pinnedOnly?: boolean;
-  readonly labels?: Readonly<Record<string, string>>;
-  /** The counted resources that its tasks share, such as `{ cpu: 16, memory: '64G' }`. */
-  readonly resources?: ResourceAmounts;
-  /** The ids of its devices, such as `{ gpu: [0, 1] }`. */
-  readonly devices?: DeviceIds;
-  /** The requested session timeout, after which a dead worker's tasks are reassigned. Default: 10 s. */
-  readonly sessionTimeoutMs?: number;
   /**
    * The heap limit of each handler process in MiB, and the memory that the worker offers to each task. Default: Node's
    * limit.
@@ -131,12 +117,8 @@ export interface WorkerOptions {
   readonly runAs?: RunnerUser;
   /** Time between aborting an attempt and killing its process. Default: 2 s. */
   readonly graceMs?: number;
-  /** Time that `drain()` waits for running tasks. Default: 30 s. */
-  readonly drainMs?: number;
   /** `stopped`: `drain()` aborts at-most-once tasks after `drainMs` too, so they end as `lost`. Default: `finished`. */
   readonly once?: 'stopped' | 'finished';
-  /** Maximum size of a result as JSON. Default: 32 MiB. Without the blob store, at most 256 KiB fit. */
-  readonly resultBytesMax?: number;
   readonly logger?: Logger;
   /** Called before the registration of each session, after which the worker may have tasks. Throw to prevent it. */
   readonly onRegistering?: () => void;

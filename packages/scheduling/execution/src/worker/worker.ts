@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { AccessRules } from '@reeve/access';
-import { wasInterrupted } from '@reeve/attempts/attempt/attempt-result';
+import { type AttemptResult, wasInterrupted } from '@reeve/attempts/attempt/attempt-result';
 import type { AttemptRequests } from '@reeve/attempts/attempt/attempt-spec';
 import { type Backoff, codeOf, deferred, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
@@ -14,16 +14,16 @@ import {
   toWriteLimit,
   WorkerStore,
 } from '@reeve/task-store';
-import { Layout, STREAM_TAKEN } from '@reeve/tasks';
+import { Layout, newTaskId, STREAM_TAKEN, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import { encryptResult } from '../encryption/encrypt-records.ts';
 import { encryptRequests } from '../encryption/encrypt-requests.ts';
 import type { AttemptPool } from '../pool/attempt-pool.ts';
+import { PoolError } from '../pool/pool-error.ts';
 import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
 import { requireRelease } from '../session/pinned-work.ts';
 import { WorkerSession } from '../session/worker-session.ts';
 import type { RunningWorker, WorkerReport } from './running-worker.ts';
-import { SelfCheck } from './self-check.ts';
 import type { WorkerSettings } from './worker-options.ts';
 
 const reconnectBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
@@ -51,8 +51,8 @@ class Worker implements RunningWorker {
   readonly #stopping = new AbortController();
   /** Resolved by `stop`, which ends a drain's wait for tasks. */
   readonly #hurried = deferred();
-  readonly #check: SelfCheck | undefined;
-  #handlers: readonly string[] = [];
+  /** Receives the result of the startup check, which is the only attempt before the first session. */
+  #onChecked: ((result: AttemptResult) => void) | undefined;
   #client: Client | undefined;
   #session: WorkerSession | undefined;
   /** Serves the child task requests of the current session. */
@@ -63,18 +63,16 @@ class Worker implements RunningWorker {
   constructor(settings: WorkerSettings, makePool: (events: PoolEvents) => AttemptPool) {
     this.#settings = settings;
     this.#logger = settings.logger;
-    if (settings.check !== undefined) this.#check = new SelfCheck(settings.check);
     const { keyring } = settings;
     const requests = this.#createRequests();
     this.#pool = makePool({
       onEnd: (spec, end) => {
         settings.taskLogs?.logs.ended(spec, end);
         this.#children?.forget(spec, { wasInterrupted: wasInterrupted(end) });
-        if (this.#check?.ended(spec, end) !== true)
-          this.#session?.ended(spec, spec.cipher === undefined ? end : encryptResult(end, spec.cipher));
+        if (this.#onChecked !== undefined) return this.#onChecked(end);
+        this.#session?.ended(spec, spec.cipher === undefined ? end : encryptResult(end, spec.cipher));
       },
       onHandlers: (handlers) => {
-        this.#handlers = handlers;
         this.#logger.warn(
           { event: 'handlers_changed', handlers },
           'handler files changed; new attempts run the new version',
@@ -127,10 +125,9 @@ class Worker implements RunningWorker {
   /** Loads the handlers, connects and registers. Cleans up if any step fails. */
   async start(): Promise<void> {
     try {
-      const [handlers] = await Promise.all([this.#pool.start(), this.#settings.taskLogs?.served]);
-      this.#handlers = handlers;
+      await Promise.all([this.#pool.start(), this.#settings.taskLogs?.served]);
       requireRelease(this.#settings, this.#pool);
-      await this.#check?.run(this.#pool);
+      if (this.#settings.check !== undefined) await this.#runCheck(this.#settings.check);
       await retryStart(() => this.#open(), {
         timeoutMs: this.#settings.startTimeoutMs,
         transientCodes: ['not_initialised', 'data_not_migrated', 'roles_required'],
@@ -140,6 +137,29 @@ class Worker implements RunningWorker {
       await this.#pool.stop();
       throw error;
     }
+  }
+
+  /** Runs a handler once, before the worker accepts tasks. @throws PoolError `check_failed` */
+  async #runCheck(handler: string): Promise<void> {
+    const checked = deferred<AttemptResult>();
+    this.#onChecked = checked.resolve;
+    this.#pool.add({
+      taskId: newTaskId(Date.now(), randomBytes(TASK_ID_RANDOM_BYTES)),
+      workerId: 'none',
+      queue: 'none',
+      attempt: 1,
+      fence: 0,
+      run: 0,
+      timeoutMs: 0,
+      work: { kind: 'handler', handler, payload: null },
+      repeat: 'repeatable',
+      queuedMs: performance.now(),
+    });
+    const result = await checked.promise;
+    this.#onChecked = undefined;
+    if (result.kind === 'succeeded') return;
+    const { message, stack = message } = result.error;
+    throw new PoolError({ code: 'check_failed', handler }, `The startup check "${handler}" failed: ${stack}`);
   }
 
   drain(): Promise<void> {
@@ -186,14 +206,14 @@ class Worker implements RunningWorker {
     const { root, connect, tls, keyring } = this.#settings;
     this.#settings.taskLogs?.useSession?.(client);
     const blobWaits = new BlobWaits();
-    const findSensitive = () => this.#pool.handlers?.sensitive;
+    const findSensitive = () => this.#pool.handlers.sensitive;
     const children = new ChildService({ client, root, connect, tls, keyring, blobWaits, findSensitive });
     const session: WorkerSession = new WorkerSession({
       client,
       store,
       pool: this.#pool,
       settings: this.#settings,
-      handlers: () => this.#handlers,
+      handlers: () => this.#pool.handlers.names,
       startedAt: this.#startedAt,
       logger: this.#logger,
       onLost: () => void this.#reopen(client),
@@ -215,7 +235,7 @@ class Worker implements RunningWorker {
       throw error;
     }
     const { workerId } = store;
-    this.#settings.onRegistered({ workerId, session: client.sessionKey, handlers: this.#handlers });
+    this.#settings.onRegistered({ workerId, session: client.sessionKey, handlers: this.#pool.handlers.names });
   }
 
   /** All attempts of the lost session must have stopped before the next session begins. */

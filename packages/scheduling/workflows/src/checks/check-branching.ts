@@ -1,3 +1,4 @@
+import { isRecord } from '@reeve/base';
 import { BRANCHING_VERSION } from '@reeve/tasks';
 import { listTaskValues } from '../dependencies.ts';
 import { isReference } from '../reference.ts';
@@ -8,7 +9,6 @@ import {
   hasBranching,
   invalidWorkflow,
   isCleanupStep,
-  isRecord,
   type SignalStep,
   type SleepStep,
   type StepName,

@@ -1,4 +1,4 @@
-import { nearest } from '@reeve/base';
+import { isRecord, nearest } from '@reeve/base';
 import { listComparisons, listOperands } from '../condition.ts';
 import { commandField, findTarget, listPaths, listStepPaths, listTaskValues, viewFrom } from '../dependencies.ts';
 import { isReference, pathRoot, referencesItem } from '../reference.ts';
@@ -6,7 +6,7 @@ import { quote, suggest } from '../schema.ts';
 import { isCommandStep, isFanOutTask, STATUS_FIELDS } from '../steps/step-outcome.ts';
 import { isConcat, isDynamic, mapDynamicFields } from '../task-template.ts';
 import { isWaitStep, SIGNAL_FIELDS } from '../wait-step.ts';
-import { type AnyStep, invalidWorkflow, isRecord, type Step, type Workflow } from '../workflow.ts';
+import { type AnyStep, invalidWorkflow, type Step, type Workflow } from '../workflow.ts';
 
 const COMMAND_FIELDS = ['stdout', 'stderr', 'exitCode', 'stdoutTruncated', 'stderrTruncated'];
 const SCHEDULE_FIELDS = ['name', 'at', 'previousAt'];

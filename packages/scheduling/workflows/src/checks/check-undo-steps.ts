@@ -1,7 +1,8 @@
+import { isRecord } from '@reeve/base';
 import { findDependencies, findTarget, listPaths } from '../dependencies.ts';
 import { quote, suggest } from '../schema.ts';
 import { KEY_OPTIONS, splitPayload } from '../task-template.ts';
-import { invalidWorkflow, isRecord, type Step, type StepName, type Workflow } from '../workflow.ts';
+import { invalidWorkflow, type Step, type StepName, type Workflow } from '../workflow.ts';
 
 const MISPLACED_KEYS = {
   after: 'Undo steps run after all other steps, in reverse order.',

@@ -1,7 +1,7 @@
-import { readJson } from '@reeve/base';
+import { isRecord, readJson } from '@reeve/base';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import { isOutputTruncated } from '@reeve/tasks';
-import { type AnyStep, isRecord, type Step, StepError } from '../workflow.ts';
+import { type AnyStep, type Step, StepError } from '../workflow.ts';
 
 /**
  * Why a step was skipped. `condition`: its `when` was false. `not_needed`: it handles a failure that did not happen.

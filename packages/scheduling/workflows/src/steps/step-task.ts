@@ -1,3 +1,4 @@
+import { isRecord } from '@reeve/base';
 import { toPlainJson } from '@reeve/base/values';
 import { classifyWork, type Tags } from '@reeve/tasks';
 import type { Item } from '../items.ts';
@@ -21,7 +22,7 @@ import {
   type TaskTemplate,
 } from '../task-template.ts';
 import { withVersions } from '../version.ts';
-import { isRecord, type Step, type StepName, type Workflow, WorkflowError } from '../workflow.ts';
+import { type Step, type StepName, type Workflow, WorkflowError } from '../workflow.ts';
 import { isCommandStep } from './step-outcome.ts';
 
 /** The names of the tags that identify the step and the item of a task. */

@@ -69,14 +69,17 @@ async function inVirtualTime<T>(start: () => Promise<T>): Promise<T> {
   return work;
 }
 
-test.each(['sleep', 'signal'])('replayTask() gives up on a step that awaits an open %s once the process is idle', async (kind) => {
-  const run = ({ step, sleep, waitForSignal }: DurableHandlerContext) => {
-    const waiting = (async () => void (await (kind === 'sleep' ? sleep('nap', '1d') : waitForSignal('go'))))();
-    return step('stuck', () => waiting);
-  };
-  const report = await inVirtualTime(() => replay(run, { awaitIdle: () => nextTurn() }));
-  expect(report).toMatchObject({ end: 'waiting', ran: [{ name: 'stuck', error: { code: 'aborted' } }] });
-});
+test.each(['sleep', 'signal'])(
+  'replayTask() gives up on a step that awaits an open %s once the process is idle',
+  async (kind) => {
+    const run = ({ step, sleep, waitForSignal }: DurableHandlerContext) => {
+      const waiting = (async () => void (await (kind === 'sleep' ? sleep('nap', '1d') : waitForSignal('go'))))();
+      return step('stuck', () => waiting);
+    };
+    const report = await inVirtualTime(() => replay(run, { awaitIdle: () => nextTurn() }));
+    expect(report).toMatchObject({ end: 'waiting', ran: [{ name: 'stuck', error: { code: 'aborted' } }] });
+  },
+);
 
 test('replayTask() lets a step take any time beside an open wait', async () => {
   const slow = () => new Promise((resolve) => setTimeout(() => resolve('done'), 120_000));

@@ -42,13 +42,13 @@ export class RunMarks {
 
   /** @throws MisuseError */
   async commit(call: Call): Promise<void> {
-    const { entries, journal, interruption } = this.#pass;
+    const { entries, interruption } = this.#pass;
     this.#pass.refuseInsideStep('context.commit()');
     if (call.isLate) return interruption.hold(call);
     const earlier = listCommits(entries.all);
     const value = [...earlier, call.after].slice(-JOURNAL_ENTRIES_MAX);
-    const entry = { name: COMMITS_ENTRY, kind: 'step', state: 'succeeded', value, startedAt: journal.now() } as const;
-    await this.#deliver(call, call.after > (earlier.at(-1) ?? 0) ? () => entries.record(entry) : undefined);
+    const write = () => entries.note({ name: COMMITS_ENTRY, state: 'succeeded', value });
+    await this.#deliver(call, call.after > (earlier.at(-1) ?? 0) ? write : undefined);
   }
 
   async #deliver({ index }: Call, write: (() => Promise<unknown>) | undefined): Promise<void> {

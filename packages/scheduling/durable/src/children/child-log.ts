@@ -38,8 +38,14 @@ export class ChildLog {
     const generation = Math.max(mark?.generation ?? 0, stored?.generation ?? 0);
     const after = mark?.after ?? call.after;
     const record = async (change: Partial<JournalEntry>) => {
-      const fresh = { name, kind: 'step', state: 'pending', after, startedAt: journal.now() } as const;
-      await entries.record({ ...fresh, ...entries.find(name), ...(generation > 0 && { generation }), ...change });
+      await entries.note({
+        name,
+        state: 'pending',
+        after,
+        ...entries.find(name),
+        ...(generation > 0 && { generation }),
+        ...change,
+      });
     };
     const complete = (order: number) => record({ state: 'succeeded', order, finishedAt: journal.now() });
     return {

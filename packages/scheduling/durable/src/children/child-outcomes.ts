@@ -205,8 +205,8 @@ export class ChildOutcomes {
     const bytes = isNewFailure ? measureJson(stored) : 0;
     if (isNewFailure && bytes <= ENTRY_BYTES_MAX && this.#storedBytes + bytes <= STORED_BYTES_MAX) {
       this.#storedBytes += bytes;
-      const entry = { name: FAILURE_PREFIX + key, kind: 'step', state: 'failed', value: stored } as const;
-      await suspender.work(() => pass.entries.record({ ...entry, order: turn.order, startedAt: journal.now() }));
+      const entry = { name: FAILURE_PREFIX + key, state: 'failed', value: stored, order: turn.order } as const;
+      await suspender.work(() => pass.entries.note(entry));
     } else if (!isInferred || kind === 'change') await suspender.work(() => pass.orderLog.add(key, turn.order));
     return turn;
   }

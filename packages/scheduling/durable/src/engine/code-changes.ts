@@ -61,7 +61,7 @@ export class CodeChanges {
     { call, turn, retired }: { readonly call: Call; readonly turn: Turn; readonly retired: boolean },
   ): Promise<boolean | undefined> {
     const { pass, release } = this.#options;
-    const { entries, journal, suspender, over } = pass;
+    const { entries, suspender, over } = pass;
     const name = CHANGE_PREFIX + change;
     const stored = entries.find(name);
     const recorded = (stored?.value as Answer | undefined)?.kind;
@@ -72,8 +72,8 @@ export class CodeChanges {
     return suspender.work(async () => {
       // A task that a later release has begun without the call has no answer, and must not get a retired old branch.
       const kind = recorded ?? (retired ? 'retired' : (await this.#mayHavePassed()) ? 'old' : 'new');
-      const entry = { name, kind: 'step', state: 'succeeded', value: { kind } satisfies Answer } as const;
-      await entries.record({ ...entry, ...(release && { release }), after: call.after, startedAt: journal.now() });
+      const value: Answer = { kind };
+      await entries.note({ name, state: 'succeeded', value, ...(release && { release }), after: call.after });
       return kind !== 'old';
     });
   }

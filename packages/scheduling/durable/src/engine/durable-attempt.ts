@@ -3,18 +3,25 @@ import { toErrorDetail, toTaskError } from '@reeve/attempts/attempt/task-error';
 import { withCallLimits } from '@reeve/attempts/handler/call-limits';
 import { AttemptError } from '@reeve/attempts/handler/failed-attempt';
 import type { RunningAttempt } from '@reeve/attempts/handler/running-attempt';
-import type { EmitArguments } from '@reeve/attempts/handler/task-emit';
+import { type EmitArguments, takeTaskEmit } from '@reeve/attempts/handler/task-emit';
 import { CallPromise } from '@reeve/attempts/journal/call-promise';
 import type { Journal, LoadedJournal } from '@reeve/attempts/journal/journal';
 import { MisuseError, misuse } from '@reeve/attempts/journal/misuse-error';
 import { formatNames } from '@reeve/base';
+import { onAbort } from '@reeve/base/signals';
+import { setInterval } from '@reeve/base/timers';
 import { type FinalFailure, findFinalFailure, isInPlace, type RunEnd, readCalls } from '@reeve/run-log';
-import { type DurableHandlerContext, type Schema, StepFailedError } from '@reeve/sdk-core/handlers';
+import {
+  type DurableHandlerContext,
+  type Emitted,
+  type Schema,
+  type StepContext,
+  StepFailedError,
+} from '@reeve/sdk-core/handlers';
 import { findReturnError } from '@reeve/sdk-core/handlers/return-check';
 import type { JournalEntry, TaskError, WakeConditions } from '@reeve/tasks';
 import { type CodeStamp, describeStep, REWIND_ENTRY, RUN_END_ENTRY, toClause } from '@reeve/tasks/journal';
 import type { Call } from '../calls/call.ts';
-import { emitInStep } from '../calls/durable-emit.ts';
 import { ABORTED } from '../calls/durable-waits.ts';
 import { RunMarks } from '../calls/run-marks.ts';
 import { createWaitMembers } from '../calls/wait-members.ts';
@@ -27,11 +34,12 @@ import type { ParentPass } from '../undo/undoable-child.ts';
 import { CodeChanges } from './code-changes.ts';
 import { ABANDONED_NOTE, DurablePass, type Pace, type PassEnd } from './durable-pass.ts';
 import { handBack } from './hand-back.ts';
-import { beatOnceCancelled } from './heartbeat.ts';
 import { resolvePayload } from './recorded-payload.ts';
 import { Restart } from './restart.ts';
 
 const RESOLVED = Promise.resolve();
+/** Well below the time after which an executor takes the process for blocked. */
+const HEARTBEAT_MS = 500;
 
 /** The members that a durable handler's context has in addition to, or instead of, those of its attempt. */
 type DurableMembers = Pick<
@@ -211,14 +219,7 @@ export class DurableAttempt {
     const isOwn = end.kind === 'threw' || (end.kind === 'failed' && end.error instanceof MisuseError);
     if (!isOwn || this.#attempt.isAborted) return end;
     const value: RunEnd = { thrown: pass.failures.find(end.error) };
-    const entry = {
-      name: RUN_END_ENTRY,
-      kind: 'step',
-      state: 'failed',
-      value,
-      startedAt: this.#journal.now(),
-    } as const;
-    await this.#writeOutsideTimeout(() => this.#entries.record(entry));
+    await this.#writeOutsideTimeout(() => this.#entries.note({ name: RUN_END_ENTRY, state: 'failed', value }));
     return end;
   }
 
@@ -402,4 +403,33 @@ function toLimitError(end: PassEnd, limit: TaskError, { isAbandoned }: DurablePa
 function isInterruption(error: unknown): boolean {
   const { name, code } = toErrorDetail(error);
   return error instanceof AttemptError || code === ABORTED.code || name === 'AbortError';
+}
+
+/**
+ * Shows the executor that the process of a cancelled task is not blocked. The attempt then enforces the grace period itself,
+ * and its replay and undos may take longer than that. Returns a function that stops the heartbeat.
+ */
+function beatOnceCancelled(cancellation: AbortSignal, beat: () => void): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const start = () => {
+    timer ??= setInterval(beat, HEARTBEAT_MS).unref();
+  };
+  if (cancellation.aborted) start();
+  const unsubscribe = onAbort(cancellation, start);
+  return () => {
+    unsubscribe();
+    clearInterval(timer);
+  };
+}
+
+type EmitStep = (name: string, run: (step: StepContext) => Promise<Emitted>) => Promise<unknown>;
+
+/** `context.emit` of a durable handler: a step whose idempotency key is the id of the emit, so that a crash repeats nothing. */
+function emitInStep({ codec, children }: RunningAttempt, step: EmitStep, args: EmitArguments): Promise<unknown> {
+  try {
+    const { name, request } = takeTaskEmit(codec, args);
+    return step(name, ({ idempotencyKey }) => children.sendEmit(request, idempotencyKey));
+  } catch (error) {
+    return Promise.reject(error);
+  }
 }

@@ -27,7 +27,7 @@ export async function handBack(missingChange: string, { journal, entries, warn }
   // The worker itself logs why it cannot read a value.
   if (count === 1 && parseUnreadable(missingChange) === undefined)
     warn(`The task waits for other code: ${describeMissingChange(missingChange).message}.`);
-  await entries.record({ name: NAME, kind: 'step', state: 'succeeded', value: count, startedAt: now });
+  await entries.note({ name: NAME, state: 'succeeded', value: count });
   // Mark a cancelled task as cleaning up. Otherwise its cancellation would wake it at once, and skip the backoff.
   if (journal.cancellation.aborted) await journal.reportCleanUp?.();
   return { until: now + Math.ceil(backoffMs(BACKOFF, count, Math.random)), missingChange };

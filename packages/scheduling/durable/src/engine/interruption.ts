@@ -68,9 +68,7 @@ export class Interruption {
 
   /** The entry is `failed`, so that a manual retry deletes it. */
   async recordLimit(error: TaskError): Promise<void> {
-    const { entries, journal } = this.#pass;
-    const entry = { name: LIMIT_ENTRY, kind: 'step', state: 'failed', error, startedAt: journal.now() } as const;
-    if (this.limit === undefined) await entries.record(entry);
+    if (this.limit === undefined) await this.#pass.entries.note({ name: LIMIT_ENTRY, state: 'failed', error });
   }
 
   /** Stops the running steps. It aborts `context.signal` too, because they may listen to that instead of their own. */

@@ -88,7 +88,7 @@ export class ReplayBarrier {
 
   /** Resolves when new work may start, or `stop` is aborted. */
   async enter(stop: LazySignal): Promise<void> {
-    const { collectsUndos, suspender, entries, journal } = this.#pass;
+    const { collectsUndos, suspender, entries } = this.#pass;
     if ((this.isBehind || collectsUndos) && !stop.aborted) {
       const released = deferred<void>();
       const unsubscribe = onAbort(stop.signal, released.resolve);
@@ -104,7 +104,7 @@ export class ReplayBarrier {
       // The answers that the retry has left behind bind no later pass.
       for (const name of this.#optional)
         await entries.record(toKept(entries.find(CHANGE_PREFIX + name) as JournalEntry));
-      await entries.record({ name: RUN_END_ENTRY, kind: 'step', state: 'succeeded', startedAt: journal.now() });
+      await entries.note({ name: RUN_END_ENTRY, state: 'succeeded' });
       this.#isRetry = false;
     });
     await this.#endingRetry;

@@ -208,7 +208,7 @@ function toWakeConditions(waits: Iterable<Wait>): WakeConditions | undefined {
     for (const signal of wait.signals ?? []) signals.add(signal);
     if (wait.taskId === undefined) continue;
     if (wait.group === undefined) anyOf.add(wait.taskId);
-    else if (groups.get(wait.group)?.push(wait.taskId) === undefined) groups.set(wait.group, [wait.taskId]);
+    else groups.getOrInsert(wait.group, []).push(wait.taskId);
   }
   const [first, ...others] = groups.values();
   // The wake conditions hold only one `allOf` group. For each other group, wake when its last task has finished.

@@ -122,8 +122,6 @@ export class RemoteTries {
   }
 
   #ensure(id: string): Try {
-    const state = this.#tries.get(id) ?? { received: 0, writes: [], isRequested: false };
-    this.#tries.set(id, state);
-    return state;
+    return this.#tries.getOrInsertComputed(id, () => ({ received: 0, writes: [], isRequested: false }));
   }
 }

@@ -101,6 +101,11 @@ export class JournalEntries {
     return entry;
   }
 
+  /** Records a fact of the engine under a reserved name. @throws MisuseError */
+  note(fact: Pick<JournalEntry, 'name' | 'state'> & Partial<JournalEntry>): Promise<JournalEntry> {
+    return this.record({ kind: 'step', startedAt: this.#journal.now(), ...fact });
+  }
+
   /** Like `Journal.receive`. @throws MisuseError */
   async receive(entry: JournalEntry, terms?: WaitTerms): Promise<JournalEntry | undefined> {
     // The size of the payload is known only after it is recorded, so the next write reports an excess.

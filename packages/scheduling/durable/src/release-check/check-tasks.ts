@@ -5,7 +5,7 @@ import { ReeveError } from '@reeve/sdk-core/in-handler';
 import { BlobClient, BlobError, listFolders, readAll, toRecordResult } from '@reeve/task-store';
 import { decodeWorker, findValue, Layout, type TaskId } from '@reeve/tasks';
 import type { CheckedTask, ReadChild } from './checked-task.ts';
-import { ChildReader } from './child-reader.ts';
+import { createChildReader } from './child-reader.ts';
 import { loadValues } from './load-values.ts';
 import type { ReleaseReport, ReleaseSelection } from './release-report.ts';
 import { type LoadedRelease, ReleaseScope } from './release-scope.ts';
@@ -53,8 +53,7 @@ export async function checkTasks(options: CheckTasksOptions): Promise<ReleaseRep
   const layout = new Layout(root);
   const blobs = new BlobClient({ run: (work) => work(client), layout, tls });
   const keys = openKeyring(options.encryption);
-  const children = new ChildReader({ client, layout, blobs, keys });
-  const release = await runner.load((taskId) => children.read(taskId));
+  const release = await runner.load(createChildReader({ client, layout, blobs, keys }));
   // Sync first, because this server may lag behind the leader.
   await client.sync(layout.root || '/');
   const [workerIds = []] = await listFolders(client, [layout.workers]);

@@ -4,7 +4,9 @@ import {
   decodePage,
   decodeStep,
   FamilyRecord,
-  type JournalEntry, type JournalRecord, type Retried,
+  type JournalEntry,
+  type JournalRecord,
+  type Retried,
   readSubmitRun,
   type TaskId,
 } from '@reeve/tasks';

@@ -95,14 +95,11 @@ export class DryChildren {
   }
 
   #read(taskId: TaskId): Promise<ChildState> {
-    const known = this.#states.get(taskId);
-    if (known !== undefined) return known;
-    const reading = this.#options.readChild(taskId).then((child) => {
+    return this.#states.getOrInsertComputed(taskId, async () => {
+      const child = await this.#options.readChild(taskId);
       if (child.kind === 'unreadable') this.problem ??= child.reason;
       return child;
     });
-    this.#states.set(taskId, reading);
-    return reading;
   }
 }
 

@@ -11,7 +11,6 @@ import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
 import type { ValueCodec } from '@reeve/base/values';
 import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
-import type { ChildRequest } from '@reeve/sdk-core/in-handler';
 import type { AttemptResult, JournalEntry, RetryPolicy, TaskError } from '@reeve/tasks';
 import { toChildEntryName, toChildLabel, toStepLabel, toUndoName } from '@reeve/tasks/journal';
 import { decideWait, isOpenWait } from '@reeve/tasks/waits';
@@ -369,18 +368,13 @@ export class DryRun {
   async #answer({ n, call, request }: Extract<HandlerMessage, { readonly kind: 'ask' }>): Promise<void> {
     const known = await this.children.answer(request);
     if (known === undefined) {
-      this.#holdRequest(request);
+      const isWait = request.do === 'finished';
+      this.#hold(isWait ? { kind: 'result', name: request.taskId } : { kind: 'change', name: request.do });
       // A wait for an unfinished child can stay unanswered. Any other request blocks the suspension, so it fails when
       // the run stops.
-      if (request.do === 'finished') return;
+      if (isWait) return;
       await this.#stopped.promise;
     }
     this.#attempt.receive({ kind: 'answer', n, call, answer: known ?? STOPPED });
-  }
-
-  #holdRequest(request: ChildRequest): void {
-    this.#hold(
-      request.do === 'finished' ? { kind: 'result', name: request.taskId } : { kind: 'change', name: request.do },
-    );
   }
 }

@@ -1,11 +1,11 @@
 import type { ClientTls, Coordination } from '@reeve/client';
-import { decryptRecord, openKeyring } from '@reeve/sdk-core/encryption';
+import { openKeyring } from '@reeve/sdk-core/encryption';
 import { quoteValue, ReeveError } from '@reeve/sdk-core/in-handler';
 import { BlobClient } from '@reeve/task-store';
 import { isWorkflow, type Layout, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import { hasReceivedCancellation } from './checked-journal.ts';
 import type { CheckedJournal, CheckedTask, ChildState, ReadChild } from './checked-task.ts';
-import { ChildReader } from './child-reader.ts';
+import { createChildReader, loadChild, toUnreadable } from './child-reader.ts';
 import { cutJournal } from './cut-journal.ts';
 import { loadValues } from './load-values.ts';
 import { toRecordedCalls } from './recorded-calls.ts';
@@ -42,18 +42,14 @@ export async function readReplaySource(
   const { journal, ...stored } = (await readLive(options)) ?? (await readFromHistory(options));
   if (stored.spec.work.kind !== 'handler' || isWorkflow(stored.spec))
     throw refuse(stored, 'it is a command or a workflow', 'Replay the task of one of its steps, if it has any.');
-  const children = new ChildReader({ client, layout, blobs, keys });
+  const readLiveChild = createChildReader({ client, layout, blobs, keys });
   const readArchivedChild: ReadChild = async (taskId) => {
     const run = await readArchived(taskId);
-    if (run === undefined) return { kind: 'missing' };
-    const { resultBlob, ...status } = run.status;
-    const result = resultBlob && { result: await blobs.load(resultBlob) };
-    return decryptRecord(keys, { kind: 'found', spec: run.spec, status: { ...status, ...result } } as const, 'throw');
+    return run === undefined ? { kind: 'missing' } : loadChild(run, { blobs, keys });
   };
   const readChild: ReadChild = async (taskId) => {
-    const live = await children.read(taskId);
-    if (live.kind !== 'missing') return live;
-    return readArchivedChild(taskId).catch((error: Error) => ({ kind: 'unreadable', reason: error.message }));
+    const live = await readLiveChild(taskId);
+    return live.kind === 'missing' ? readArchivedChild(taskId).catch(toUnreadable) : live;
   };
   if (from !== undefined && !journal?.entries.some(({ name }) => name === from))
     throw refuse(stored, `it has no recorded step ${quoteValue(from)}`, 'List its steps with "reeve tasks get".');

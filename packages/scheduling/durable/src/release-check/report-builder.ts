@@ -28,12 +28,10 @@ export class ReportBuilder {
 
   add({ handler, taskId }: { readonly handler: string; readonly taskId: string }, verdict: Verdict): void {
     const name = this.#handlers.has(handler) || this.#handlers.size < HANDLERS_MAX ? handler : OTHER_HANDLERS;
-    const groups = this.#handlers.get(name) ?? new Map<string, Group>();
-    this.#handlers.set(name, groups);
+    const groups = this.#handlers.getOrInsertComputed(name, () => new Map());
     const ownKey = toGroupKey(verdict);
     const key = groups.has(ownKey) || groups.size < GROUPS_MAX ? ownKey : verdict.kind;
-    const group = groups.get(key) ?? { verdict, examples: [], count: 0, isMixed: false };
-    groups.set(key, group);
+    const group = groups.getOrInsert(key, { verdict, examples: [], count: 0, isMixed: false });
     group.count += 1;
     group.isMixed ||= verdict.message !== group.verdict.message;
     if (group.examples.length < EXAMPLES_MAX) group.examples.push(taskId);

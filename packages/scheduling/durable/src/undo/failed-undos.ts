@@ -35,13 +35,13 @@ export class FailedUndos {
   planRecord(taskId: TaskId, childKey: string, { error }: TaskStatus): (() => Promise<unknown>) | undefined {
     const hasFailed = error?.undoFailed === true && !this.#undoable.has(childKey);
     if (!hasFailed && this.#count === 0) return undefined;
-    const { entries, journal } = this.#pass;
+    const { entries } = this.#pass;
     const name = toFailedUndoName(taskId);
     const isRecorded = entries.find(name)?.state === 'failed';
     if (hasFailed === isRecorded || (hasFailed && this.#count >= RECORDED_MAX)) return undefined;
     this.#count += hasFailed ? 1 : -1;
     const value: FailedUndo = { taskId, childKey: childKey.slice(0, KEY_CHARACTERS_MAX) };
     const state = hasFailed ? 'failed' : 'succeeded';
-    return () => entries.record({ name, kind: 'step', state, value, startedAt: journal.now() });
+    return () => entries.note({ name, state, value });
   }
 }

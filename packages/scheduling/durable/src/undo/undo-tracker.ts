@@ -63,10 +63,8 @@ export class UndoTracker {
   }
 }
 
-function pickFailure({
-  error,
-  tryAfterMs,
-  holdKey,
-}: Omit<FinalFailure, 'isCancelled'>): Omit<FinalFailure, 'isCancelled'> {
+type Failed = Omit<FinalFailure, 'isCancelled'>;
+
+function pickFailure({ error, tryAfterMs, holdKey }: Failed): Failed {
   return { error, tryAfterMs, holdKey };
 }

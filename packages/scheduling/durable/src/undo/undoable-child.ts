@@ -100,6 +100,6 @@ export function recordNoUndo(pass: DurablePass, { name }: JournalEntry, problem?
       : ({ state: 'failed', error: { code: 'step_failed', message: problem } } as const);
   const begun = entries.find(toUndoName(name));
   return suspender.work(() =>
-    entries.record({ name: toUndoName(name), kind: 'step', startedAt: now, ...begun, ...end, finishedAt: now }),
+    entries.note({ name: toUndoName(name), startedAt: now, ...begun, ...end, finishedAt: now }),
   );
 }

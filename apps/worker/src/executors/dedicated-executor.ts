@@ -101,8 +101,7 @@ class DedicatedProcess extends HandlerProcess {
     if (this.state === 'retired' || this.#aborted !== undefined) return this.#exit();
     this.state = 'retired';
     this.#enter('running');
-    this.process.send(toRunMessage(this.#spec, 1));
-    this.process.flush();
+    this.process.sendNow(toRunMessage(this.#spec, 1));
   }
 
   protected findRunning(): AttemptSpec | undefined {

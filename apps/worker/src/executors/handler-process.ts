@@ -1,6 +1,7 @@
 import { unreachable } from '@reeve/base';
 import {
   type AttemptSpec,
+  type HandlerMessage,
   logHookFailure,
   serveRequest,
   timeoutError,
@@ -67,13 +68,11 @@ export abstract class HandlerProcess implements SupervisedRunner {
     const n = this.#resuming.get(spec);
     if (n === undefined) return;
     this.#resuming.delete(spec);
-    this.process.reply({ kind: 'resume', n });
+    this.process.sendNow({ kind: 'resume', n });
   }
 
   handOver(): void {
-    if (this.length === 0) return;
-    this.process.send({ kind: 'hand_over' });
-    this.process.flush();
+    if (this.length > 0) this.process.sendNow({ kind: 'hand_over' });
   }
 
   /** Takes no new attempts, and exits when the running ones have finished. */
@@ -123,7 +122,7 @@ export abstract class HandlerProcess implements SupervisedRunner {
       case 'flush':
       case 'output':
       case 'progress':
-        return this.process.serve(report, this.findRunning(report.n), host.requests);
+        return this.#serve(report);
       case 'blocked':
       case 'resuming': {
         const spec = this.findRunning(report.n);
@@ -173,17 +172,22 @@ export abstract class HandlerProcess implements SupervisedRunner {
     }
   }
 
+  /** Drops the requests of attempts that have finished meanwhile. */
+  #serve(message: HandlerMessage): void {
+    const [spec, { requests }] = [this.findRunning(message.n), this.supervisor.host];
+    if (spec !== undefined) serveRequest(message, { spec, requests }, (reply) => this.process.sendNow(reply));
+  }
+
   #onDurableReport(report: Extract<FromRunner, { kind: 'journal' | 'step_limits' | 'heartbeat' }>): void {
     const spec = this.findRunning(report.n);
     if (spec === undefined) return;
-    const watch = this.#stepWatches.get(spec) ?? new StepWatch();
-    this.#stepWatches.set(spec, watch);
+    const watch = this.#stepWatches.getOrInsertComputed(spec, () => new StepWatch());
     if (report.kind === 'step_limits') return watch.onLimits(report.limits, performance.now());
     if (report.kind === 'heartbeat') return watch.onHeartbeat(performance.now());
     watch.onRequest(report.request);
     serveRequest(report, { spec, requests: this.supervisor.host.requests }, (reply) => {
       watch.onReply(report.request, reply, performance.now());
-      this.process.reply(reply);
+      this.process.sendNow(reply);
     });
   }
 

@@ -3,23 +3,14 @@ import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { Logger } from '@reeve/base';
 import { memoryLimitBytes, signalGroup } from '@reeve/base/platform';
-import { setTimeout } from '@reeve/base/timers';
-import {
-  type AbortReason,
-  type AttemptRequests,
-  type AttemptSpec,
-  type HandlerMessage,
-  monotonicMs,
-  type RunnerUser,
-  serveRequest,
-} from '@reeve/execution';
+import { type AbortReason, monotonicMs, type RunnerUser } from '@reeve/execution';
 import type { Devices } from '@reeve/tasks';
 import { toDeviceVariables } from '../protocol/device-variables.ts';
 import { LineSplitter } from '../protocol/line-splitter.ts';
 import { DESCRIPTORS, type FromRunner, parseReport, type RunnerSettings, type ToRunner } from '../protocol/messages.ts';
-import { OutputLog } from './output-log.ts';
+import { onProcessEnd, type ProcessEnd } from '../protocol/process-end.ts';
+import { createOutputLog } from './output-log.ts';
 import { chooseHeapMb } from './runner-heap.ts';
-import { spawnOptionsFor } from './runner-user.ts';
 
 const STDERR_CHARACTERS_MAX = 4_096;
 
@@ -29,9 +20,7 @@ const DRAIN_PIPES_MS = 1_000;
 /** An exit within this time after a late renewal is attributed to the expired lease. */
 const LAPSE_MS = 2 * DRAIN_PIPES_MS;
 
-export interface RunnerExit {
-  readonly code: number | null;
-  readonly signal: string | null;
+export interface RunnerExit extends Pick<ProcessEnd, 'code' | 'signal'> {
   /** The last part of its standard error. */
   readonly stderr: string;
   /** Whether it killed itself because its lease expired. */
@@ -78,7 +67,7 @@ export class RunnerProcess {
     for (const stream of this.#child.stdio) stream?.on('error', () => {});
     this.#readReports();
     this.#readOutput();
-    this.#observeExit();
+    onProcessEnd(this.#child, DRAIN_PIPES_MS, (end) => this.#onEnd(end));
     this.renewLease(options.leaseMs);
   }
 
@@ -94,17 +83,11 @@ export class RunnerProcess {
   }
 
   abort(n: number, reason: AbortReason): void {
-    this.send({ kind: 'abort', n, reason });
-    this.flush();
+    this.sendNow({ kind: 'abort', n, reason });
   }
 
-  /** Serves a request of a running handler. Requests of attempts that have finished meanwhile are dropped. */
-  serve(message: HandlerMessage, spec: AttemptSpec | undefined, requests: AttemptRequests): void {
-    if (spec !== undefined) serveRequest(message, { spec, requests }, (reply) => this.reply(reply));
-  }
-
-  reply(reply: ToRunner): void {
-    this.send(reply);
+  sendNow(message: ToRunner): void {
+    this.send(message);
     this.flush();
   }
 
@@ -156,8 +139,8 @@ export class RunnerProcess {
 
   #readOutput(): void {
     const { logger, onOutput } = this.#options;
-    const stdout = new OutputLog(logger, { runner: this.pid, stream: 'stdout' }, onOutput);
-    const stderr = new OutputLog(logger, { runner: this.pid, stream: 'stderr' }, onOutput);
+    const stdout = createOutputLog(logger, { runner: this.pid, stream: 'stdout' }, onOutput);
+    const stderr = createOutputLog(logger, { runner: this.pid, stream: 'stderr' }, onOutput);
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => stdout.push(text));
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-STDERR_CHARACTERS_MAX);
@@ -165,28 +148,10 @@ export class RunnerProcess {
     });
   }
 
-  #observeExit(): void {
-    let ended = false;
-    let timer: NodeJS.Timeout | undefined;
-    const end = (code: number | null, signal: string | null) => {
-      if (ended) return;
-      ended = true;
-      clearTimeout(timer);
-      for (const stream of this.#child.stdio) stream?.destroy();
-      const nowMs = monotonicMs();
-      const leaseExpired = nowMs >= this.#leaseMs || nowMs < this.#lapsedMs + LAPSE_MS;
-      this.#options.onExit({ code, signal, stderr: this.#stderr, leaseExpired });
-    };
-    this.#child.once('error', (error) => {
-      this.#stderr += error.message;
-      end(null, null);
-    });
-    this.#child.once('exit', (code, signal) => {
-      // Processes that handlers left behind die with the runner.
-      signalGroup(this.pid, 'SIGKILL');
-      timer = setTimeout(() => end(code, signal), DRAIN_PIPES_MS);
-    });
-    this.#child.once('close', end);
+  #onEnd({ code, signal, startError }: ProcessEnd): void {
+    const nowMs = monotonicMs();
+    const leaseExpired = nowMs >= this.#leaseMs || nowMs < this.#lapsedMs + LAPSE_MS;
+    this.#options.onExit({ code, signal, stderr: this.#stderr + (startError?.message ?? ''), leaseExpired });
   }
 }
 
@@ -207,4 +172,11 @@ function spawnRunner(options: RunnerOptions): ChildProcess {
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe', ledger],
   });
+}
+
+/** Spawn options that run a process as `user`, or as the current user if there is none. */
+export function spawnOptionsFor(user: RunnerUser | undefined): { uid?: number; gid?: number; env?: NodeJS.ProcessEnv } {
+  if (user === undefined) return {};
+  const { name, uid, gid, home } = user;
+  return { uid, gid, env: { ...process.env, HOME: home, USER: name, LOGNAME: name } };
 }

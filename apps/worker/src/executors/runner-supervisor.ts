@@ -1,20 +1,19 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { type Deferred, deferred, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, backoffMs, type Deferred, deferred, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import { type ExecutorHost, monotonicMs, PoolError, type RunnerUser, type Supervisor } from '@reeve/execution';
 import type { Devices } from '@reeve/tasks';
 import type { FromRunner, RunnerSettings } from '../protocol/messages.ts';
 import { stderrTail } from './exit-error.ts';
 import { HandlerFiles } from './handler-files.ts';
-import { type RunnerExit, type RunnerHooks, RunnerProcess } from './runner-process.ts';
-import { RunnerRestarts } from './runner-restarts.ts';
-import { spawnOptionsFor } from './runner-user.ts';
+import { type RunnerExit, type RunnerHooks, RunnerProcess, spawnOptionsFor } from './runner-process.ts';
 
 /** How often busy runners are checked. This is the precision of forced timeouts. */
 const SWEEP_MS = 100;
 /** A runner that has not loaded the handlers by then is killed. */
 export const LOAD_MS_MAX = 60_000;
+const RESTART_BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jitter: 0.2 };
 
 export interface SupervisorOptions {
   readonly settings: RunnerSettings;
@@ -59,7 +58,9 @@ export class RunnerSupervisor implements Supervisor {
   readonly #defaultExecutor: () => DefaultExecutor;
   readonly #directory: URL;
   readonly #runners = new Set<SupervisedRunner>();
-  readonly #restarts: RunnerRestarts;
+  /** The runners that have failed to start since one has succeeded. */
+  #startFailures = 0;
+  #backoffTimer: NodeJS.Timeout | undefined;
   /** The version of the handler files that new attempts use. */
   #version = 0;
   #leaseMs = Number.MAX_SAFE_INTEGER;
@@ -73,7 +74,6 @@ export class RunnerSupervisor implements Supervisor {
     this.files = new HandlerFiles(options.settings.modules);
     this.#defaultExecutor = defaultExecutor;
     this.#directory = options.runners ?? new URL('.', import.meta.resolve('#runner/watchdog'));
-    this.#restarts = new RunnerRestarts({ logger: options.logger, onDue: () => host.wake() });
   }
 
   async start(): Promise<void> {
@@ -88,7 +88,7 @@ export class RunnerSupervisor implements Supervisor {
   }
 
   get isHealthy(): boolean {
-    return this.#restarts.isHealthy;
+    return this.#startFailures === 0;
   }
 
   get isStarting(): boolean {
@@ -115,7 +115,7 @@ export class RunnerSupervisor implements Supervisor {
     this.#stopping ??= deferred();
     this.files.unwatch();
     clearInterval(this.#sweeper);
-    this.#restarts.stop();
+    clearTimeout(this.#backoffTimer);
     if (this.#runners.size === 0) return;
     for (const runner of this.#runners) {
       if (runner.length > 0) runner.kill();
@@ -153,7 +153,7 @@ export class RunnerSupervisor implements Supervisor {
 
   /** Starts another process for `executor`, unless recent failures call for a pause. */
   scaleUp(executor: Pick<DefaultExecutor, 'startProcess'>): void {
-    if (!this.#restarts.isBackingOff) this.#startProcess(executor);
+    if (this.#backoffTimer === undefined) this.#startProcess(executor);
   }
 
   /** Starts a process if none is left, so that the next attempt does not wait for one. */
@@ -169,7 +169,7 @@ export class RunnerSupervisor implements Supervisor {
     }
     // Once an attempt can start with new code, none may start with old code.
     for (const runner of this.#runners) runner.retireIfOlderThan?.(this.#version);
-    this.#restarts.succeeded();
+    this.#startFailures = 0;
     this.#loading?.resolve();
     this.#loading = undefined;
     this.host.wake();
@@ -189,7 +189,7 @@ export class RunnerSupervisor implements Supervisor {
   onStartupFailure({ signal, code, stderr }: RunnerExit): void {
     const message = `A runner process exited during startup (${signal ?? code})${stderrTail(stderr)}`;
     if (this.#loading !== undefined) this.onUnloadable(this.options.settings.modules[0] ?? '', message);
-    else if (this.#stopping === undefined) this.#restarts.failed(message);
+    else if (this.#stopping === undefined) this.#backOff(message);
   }
 
   #startProcess(executor: Pick<DefaultExecutor, 'startProcess'>): void {
@@ -198,8 +198,20 @@ export class RunnerSupervisor implements Supervisor {
       executor.startProcess();
     } catch (error) {
       // A full disk or process table may be temporary.
-      this.#restarts.failed(messageOf(error));
+      this.#backOff(messageOf(error));
     }
+  }
+
+  #backOff(reason: string): void {
+    this.#startFailures += 1;
+    const waitMs = backoffMs(RESTART_BACKOFF, this.#startFailures, Math.random);
+    const { logger } = this.options;
+    logger.error({ event: 'runner_start_failed', waitMs, reason }, 'a runner process failed to start; retrying');
+    clearTimeout(this.#backoffTimer);
+    this.#backoffTimer = setTimeout(() => {
+      this.#backoffTimer = undefined;
+      this.host.wake();
+    }, waitMs);
   }
 
   #sweep(): void {

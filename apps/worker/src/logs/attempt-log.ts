@@ -120,18 +120,14 @@ export class AttemptLog {
   async #store(): Promise<void> {
     this.#file ??= await openUnlinkedFile();
     while (this.#waiting.length > 0) {
+      const { length } = this.#waiting;
       const bytes = Buffer.concat(this.#waiting);
       await this.#put(bytes);
       if (this.#state === 'closed') return;
       this.#stored += bytes.length;
       this.#waitingBytes -= bytes.length;
-      this.#dropFirst(bytes.length);
+      this.#waiting.splice(0, length);
     }
-  }
-
-  #dropFirst(count: number): void {
-    let left = count;
-    while (left > 0) left -= (this.#waiting.shift() as Buffer).length;
   }
 
   async #put(bytes: Buffer): Promise<void> {

@@ -50,10 +50,7 @@ export class TaskLogs {
     const { log } = this.#getOrCreate(attempt);
     if (log.isClosed) return;
     const before = log.kept;
-    log.write(pieces.map(({ text }) => text).join('')).then(
-      () => {},
-      (error: unknown) => this.#failed(log, error),
-    );
+    log.write(pieces.map(({ text }) => text).join('')).catch((error: unknown) => this.#failed(log, error));
     this.#bytes += log.kept - before;
     this.#evict();
   }

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { StringDecoder } from 'node:string_decoder';
 import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/attempts/attempt';
 import { programName } from '@reeve/base';
@@ -8,6 +8,7 @@ import type { TaskError, Work } from '@reeve/tasks';
 import { RECORD_BYTES_MAX } from '@reeve/tasks/task';
 import { toDeviceVariables } from '../protocol/device-variables.ts';
 import type { RunnerSettings } from '../protocol/messages.ts';
+import { onProcessEnd, type ProcessEnd } from '../protocol/process-end.ts';
 import { type Start, startFailure } from '../start-failure.ts';
 import { CommandOutput, type Stream } from './command-output.ts';
 
@@ -15,13 +16,6 @@ import { CommandOutput, type Stream } from './command-output.ts';
 const OUTPUT_WAIT_MS = 500;
 
 type CommandWork = Extract<Work, { kind: 'command' }>;
-
-interface CommandExit {
-  readonly code: number | null;
-  readonly signal: string | null;
-  /** Set if the command could not be started. */
-  readonly startError?: string;
-}
 
 /** The output must fit into the status, beside its other fields, because a cluster may have no blob store. */
 const OUTPUT_BYTES_MAX = RECORD_BYTES_MAX - 1024;
@@ -58,10 +52,10 @@ export class Command {
     }
     const { timeoutMs } = message;
     if (timeoutMs > 0) this.#timer = setTimeout(() => this.stop(timeoutError(timeoutMs)), timeoutMs);
-    onExit(child, launch, (exit) => {
+    onProcessEnd(child, OUTPUT_WAIT_MS, (exit) => {
       this.#hasEnded = true;
       clearTimeout(this.#timer);
-      options.onEnd(this.#toResult(work, exit));
+      options.onEnd(this.#toResult(exit, describeExit(work, launch, exit)));
     });
   }
 
@@ -78,10 +72,10 @@ export class Command {
     signalGroup(this.pid, 'SIGKILL');
   }
 
-  #toResult(work: CommandWork, exit: CommandExit): AttemptResult {
+  #toResult(exit: ProcessEnd, message: string): AttemptResult {
     if (this.#stopError === undefined && exit.code === 0) return { kind: 'succeeded', result: this.#output.toResult() };
     return toFailure({
-      ...(this.#stopError ?? { code: 'command_failed', message: describeExit(work, exit) }),
+      ...(this.#stopError ?? { code: 'command_failed', message }),
       ...(exit.code !== null && { exitCode: exit.code }),
       ...(exit.signal !== null && { signal: exit.signal }),
       ...this.#output.tails(),
@@ -109,30 +103,10 @@ export function buildLaunch(message: RunMessage, work: CommandWork): Launch {
   return { file, args, cwd: work.cwd, env };
 }
 
-function onExit(child: ChildProcess, launch: Launch, listener: (exit: CommandExit) => void): void {
-  let timer: NodeJS.Timeout | undefined;
-  let hasEnded = false;
-  const end = (exit: CommandExit) => {
-    if (hasEnded) return;
-    hasEnded = true;
-    clearTimeout(timer);
-    child.stdout?.destroy();
-    child.stderr?.destroy();
-    listener(exit);
-  };
-  child.once('error', (error) => end({ code: null, signal: null, startError: startFailure(error, launch) }));
-  child.once('exit', (code, signal) => {
-    // Background processes die with the command. One that left the group may keep the pipes open, but not the task.
-    signalGroup(child.pid, 'SIGKILL');
-    timer = setTimeout(() => end({ code, signal }), OUTPUT_WAIT_MS);
-  });
-  child.once('close', (code, signal) => end({ code, signal }));
-}
-
-function describeExit(work: CommandWork, exit: CommandExit): string {
+function describeExit(work: CommandWork, launch: Launch, exit: ProcessEnd): string {
   // The message is logged, so it omits the arguments: they may contain secrets.
   const name = work.shell === undefined ? JSON.stringify(programName(work.argv[0] ?? '')) : 'The shell command';
-  if (exit.startError !== undefined) return `${name} could not be started: ${exit.startError}`;
+  if (exit.startError !== undefined) return `${name} could not be started: ${startFailure(exit.startError, launch)}`;
   if (exit.signal !== null) return `${name} was killed by ${exit.signal}`;
   return `${name} exited with code ${exit.code}`;
 }

@@ -73,8 +73,7 @@ class Transformer {
 
   /** In a monorepo, each package has its own settings. */
   #findTsconfig(file: string): Tsconfig {
-    const nearest = this.#byDirectory.get(dirname(file)) ?? findTsconfig(file);
-    this.#byDirectory.set(dirname(file), nearest);
+    const nearest = this.#byDirectory.getOrInsertComputed(dirname(file), () => findTsconfig(file));
     return nearest.kind === 'none' ? this.#ofModule : nearest;
   }
 }

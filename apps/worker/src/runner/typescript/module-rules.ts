@@ -48,9 +48,7 @@ const esPackages = new Map<string, boolean>();
 export function isInEsPackage(path: string): boolean {
   const directory = dirname(path);
   if (directory === path) return false;
-  const answer = esPackages.get(directory) ?? declaresEsModules(directory) ?? isInEsPackage(directory);
-  esPackages.set(directory, answer);
-  return answer;
+  return esPackages.getOrInsertComputed(directory, () => declaresEsModules(directory) ?? isInEsPackage(directory));
 }
 
 function declaresEsModules(directory: string): boolean | undefined {

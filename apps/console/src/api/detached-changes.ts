@@ -5,9 +5,17 @@ import { setInterval } from '@reeve/base/timers';
 import type { Caller } from '../auth/caller.ts';
 import { ApiError } from './api-error.ts';
 import type { IdempotencyStore } from './idempotency/idempotency-store.ts';
-import type { RequestContext } from './route.ts';
 
-type Context = RequestContext<never, never>;
+/** The parts of a request that its detached change uses. */
+interface ChangeRequest {
+  readonly caller: Caller;
+  readonly body: unknown;
+  readonly idempotencyKey: string | undefined;
+  readonly authenticate: () => Promise<unknown>;
+}
+
+/** Makes the change, which ends early when the signal fires. */
+type Start = (signal: AbortSignal) => Promise<unknown>;
 
 /** Per console. */
 const RUNS_MAX = 32;
@@ -42,11 +50,7 @@ export class DetachedChanges {
    *
    * @throws ApiError `too_many_requests`, or the error of a change that fails before its first line
    */
-  async run(
-    name: string,
-    context: Context,
-    start: (context: Context) => Promise<unknown>,
-  ): Promise<AsyncIterable<object>> {
+  async run(name: string, context: ChangeRequest, start: Start): Promise<AsyncIterable<object>> {
     const key = toStopKey(context.caller, name);
     const request = JSON.stringify([key, context.idempotencyKey, context.body]);
     const run =
@@ -75,7 +79,7 @@ export class DetachedChanges {
     await Promise.all(runs.map(({ ended }) => ended.promise));
   }
 
-  #start(names: Pick<Run, 'key' | 'request'>, context: Context, start: (context: Context) => Promise<unknown>): Run {
+  #start(names: Pick<Run, 'key' | 'request'>, context: ChangeRequest, start: Start): Run {
     if (this.#runs.size >= RUNS_MAX)
       throw new ApiError(
         { code: 'too_many_requests', retryAfter: 5 },
@@ -87,7 +91,7 @@ export class DetachedChanges {
     return run;
   }
 
-  async #apply(run: Run, context: Context, start: (context: Context) => Promise<unknown>): Promise<void> {
+  async #apply(run: Run, context: ChangeRequest, start: Start): Promise<void> {
     const { signal } = run.stopping;
     // A bulk change adds a listener for each task in flight.
     setMaxListeners(0, signal);
@@ -101,7 +105,7 @@ export class DetachedChanges {
     }, CHECK_MS);
     try {
       await check();
-      for await (const line of (await start({ ...context, signal })) as AsyncIterable<object>) {
+      for await (const line of (await start(signal)) as AsyncIterable<object>) {
         run.line = line;
         run.changed.resolve();
         run.changed = deferred();

@@ -2,10 +2,12 @@ import { timeoutSignal } from '@reeve/base/timers';
 import type { TaskChange, TaskId, TaskReport } from '@reeve/sdk';
 import type { RequestContext } from '../api/route.ts';
 import type { ConsoleState } from '../console-state.ts';
-import type { Marked } from './reveal.ts';
 import { TaskMasker } from './task-masker.ts';
 
 export type ReadContext = Pick<RequestContext, 'state'>;
+
+/** Marks a view in which something is masked. */
+export type Marked<View> = View & { readonly masked?: true };
 
 /** Whether the index shows that a task has no sensitive paths, which spares a read of its spec. */
 export function isKnownPlain({ index, sensitive }: Pick<ConsoleState, 'index' | 'sensitive'>, taskId: TaskId): boolean {

@@ -15,7 +15,7 @@ import type { Actor } from '../audit/audit.ts';
 import { describeCaller, hasRight } from '../auth/caller.ts';
 import { hideForeignTexts } from '../auth/foreign-errors.ts';
 import { redactSchedule, redactTask } from '../auth/redaction.ts';
-import { findMasks, maskView, type ReadContext } from './open-masker.ts';
+import { findMasks, type Marked, maskView, type ReadContext } from './open-masker.ts';
 import { TaskMasker } from './task-masker.ts';
 
 /** The query parameter of the routes that can reveal. */
@@ -32,9 +32,6 @@ export type ViewContext = RequestContext<
   { readonly masked?: boolean | undefined; readonly view?: string | undefined },
   unknown
 >;
-
-/** Marks a view in which something is masked. */
-export type Marked<View> = View & { readonly masked?: true };
 
 export function wantsRealValues({ caller, query }: ViewContext, queue: string): boolean {
   return query.masked !== true && hasRight(caller, 'reveal', queue) && hasRight(caller, 'payloads', queue);

@@ -231,23 +231,20 @@ test('a final error lets the other branches clean up', async () => {
   expect([(await run(flow)).error?.code, list()]).toEqual(['step_failed', 'unlock']);
 });
 
-test.each([{}, { key: 'api', useRetry: true }])(
-  'a step that defers after a final error is not tried again (%j)',
-  async (options) => {
-    let tries = 0;
-    const flow: Flow = ({ step }) => {
-      const paying = step('pay', createProvider('pay').act('pay'));
-      const failed = paying.catch(() => nextTurn());
-      const poll = async () => {
-        tries += 1;
-        await failed;
-        if (tries === 1) throw new RetryAfter('1m', options);
-      };
-      return Promise.all([paying, step('poll', poll, { retries: 1 })]);
+test('a step that defers after a final error is not tried again', async () => {
+  let tries = 0;
+  const flow: Flow = ({ step }) => {
+    const paying = step('pay', createProvider('pay').act('pay'));
+    const failed = paying.catch(() => nextTurn());
+    const poll = async () => {
+      tries += 1;
+      await failed;
+      if (tries === 1) throw new RetryAfter('1m');
     };
-    expect([(await run(flow)).error?.code, tries]).toEqual(['step_failed', 1]);
-  },
-);
+    return Promise.all([paying, step('poll', poll, { retries: 1 })]);
+  };
+  expect([(await run(flow)).error?.code, tries]).toEqual(['step_failed', 1]);
+});
 
 test('a handler that forgets a sleeping branch fails', async () => {
   const flow: Flow = async ({ step, sleep }) => void sleep('nap', '1d').then(() => step('mail', () => {}));

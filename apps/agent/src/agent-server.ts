@@ -82,13 +82,8 @@ export class AgentServer {
     const from = Number(query.get('from') ?? Number.NaN);
     if (Number.isNaN(from)) {
       const count = Math.min(LINES_MAX, Math.max(1, Number(query.get('lines') ?? 100) || 1));
-      return sendText(
-        response,
-        200,
-        lastLines(file, { count })
-          .map((line) => `${line}\n`)
-          .join(''),
-      );
+      const lines = lastLines(file, { count }).map((line) => `${line}\n`);
+      return sendText(response, 200, lines.join(''));
     }
     // An offset beyond the end means that the log was rotated.
     const start = from > size ? 0 : from;

@@ -1,8 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makePrivateDirectory, PRIVATE_FILE } from '@reeve/base/private-files';
 import type { SessionKey } from '@reeve/client';
 import { AgentError } from './agent-error.ts';
+import { readJsonFile } from './json-file.ts';
 import { identifyProcess, isAlive, type ProcessIdentity } from './process-identity.ts';
 
 const OWN_ENTRIES = ['agent.json', 'releases', 'workers'];
@@ -21,7 +22,7 @@ interface AgentState {
  */
 export function claimDirectory(directory: string): SessionKey | undefined {
   makePrivateDirectory(directory, (name) => OWN_ENTRIES.includes(name));
-  const before = readState(directory);
+  const before = readJsonFile<AgentState>(statePath(directory));
   if (before?.process !== undefined && before.process.pid !== process.pid && isAlive(before.process)) {
     const { pid } = before.process;
     const message = `Another agent (pid ${pid}) is using ${directory}. Stop it, or use a different --data-dir and --host.`;
@@ -36,14 +37,6 @@ export function claimDirectory(directory: string): SessionKey | undefined {
 export function recordSession(directory: string, session: SessionKey | undefined): void {
   const state: AgentState = { process: identifyProcess(process.pid), ...(session && { session }) };
   writeFileSync(statePath(directory), JSON.stringify(state), PRIVATE_FILE);
-}
-
-function readState(directory: string): AgentState | undefined {
-  try {
-    return JSON.parse(readFileSync(statePath(directory), 'utf8')) as AgentState;
-  } catch {
-    return undefined;
-  }
 }
 
 function statePath(directory: string): string {

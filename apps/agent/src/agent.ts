@@ -15,7 +15,7 @@ import {
   tryDecodeRecord,
 } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
-import { readAll, recordWorkerStop, TaskStoreError } from '@reeve/task-store';
+import { readZnodes, recordWorkerStop, TaskStoreError } from '@reeve/task-store';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { Layout } from '@reeve/tasks';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
@@ -335,11 +335,8 @@ class Agent implements RunningAgent, SessionSubscriber {
     const client = this.#sessions?.client;
     if (client === undefined) return [];
     const hosts = (await client.getChildren(this.#paths.folder('agents'))).filter((host) => host !== this.host);
-    const found = await readAll(
-      client,
-      hosts.map((host) => this.#paths.path('agents', host)),
-    );
-    return found.flatMap((result) => ('data' in result ? (tryDecodeRecord('agent', result.data)?.address ?? []) : []));
+    const paths = hosts.map((host) => this.#paths.path('agents', host));
+    return (await readZnodes(client, paths)).flatMap(({ data }) => tryDecodeRecord('agent', data)?.address ?? []);
   }
 
   /** A worker that the agent had to kill could not record its own stop. If this fails, its tasks show `worker_lost`. */

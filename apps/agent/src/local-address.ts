@@ -14,10 +14,7 @@ export async function localAddress(connect: string): Promise<string> {
   const port = Number.parseInt(first.slice(end + 1), 10);
   const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
   try {
-    const connected = Promise.race([
-      once(socket, 'connect'),
-      once(socket, 'error').then(([error]) => Promise.reject(error)),
-    ]);
+    const connected = once(socket, 'connect');
     socket.connect(port, host);
     await connected;
     return socket.address().address;

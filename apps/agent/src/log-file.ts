@@ -1,4 +1,14 @@
-import { closeSync, copyFileSync, existsSync, fstatSync, openSync, readSync, renameSync, truncateSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  existsSync,
+  fstatSync,
+  openSync,
+  readSync,
+  renameSync,
+  statSync,
+  truncateSync,
+} from 'node:fs';
 
 /** The size at which a log is rotated, and the number of rotated files to keep. */
 const BYTES_MAX = 10 * 1024 * 1024;
@@ -11,7 +21,7 @@ const TAIL_BYTES = 64 * 1024;
  * between can be lost.
  */
 export function rotate(file: string): void {
-  if (fileSize(file) < BYTES_MAX) return;
+  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) < BYTES_MAX) return;
   for (let n = ROTATED_MAX - 1; n >= 1; n -= 1) {
     if (existsSync(`${file}.${n}`)) renameSync(`${file}.${n}`, `${file}.${n + 1}`);
   }
@@ -33,16 +43,6 @@ export function lastLines(
     const lines = bytes.toString('utf8', 0, length).split('\n');
     if (lines.at(-1) === '') lines.pop();
     return lines.slice(-count);
-  } finally {
-    closeSync(descriptor);
-  }
-}
-
-function fileSize(file: string): number {
-  if (!existsSync(file)) return 0;
-  const descriptor = openSync(file, 'r');
-  try {
-    return fstatSync(descriptor).size;
   } finally {
     closeSync(descriptor);
   }

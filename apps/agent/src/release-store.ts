@@ -49,11 +49,8 @@ export class ReleaseStore {
 
   /** Returns the directory of a release, downloading and unpacking it if needed. */
   releaseDirectory(digest: string, sources: ReleaseSources): Promise<string> {
-    const before = this.#inFlight.get(digest);
-    if (before !== undefined) return before;
-    const getting = this.#get(digest, sources).finally(() => this.#inFlight.delete(digest));
-    this.#inFlight.set(digest, getting);
-    return getting;
+    const get = () => this.#get(digest, sources).finally(() => this.#inFlight.delete(digest));
+    return this.#inFlight.getOrInsertComputed(digest, get);
   }
 
   /** Stores an archive after verifying its digest. */

@@ -96,10 +96,8 @@ export class Supervisor {
     const { directory } = this.#options;
     const gone = readdirSync(directory).filter((name) => !this.#workers.has(name));
     const changedAt = (name: string) => statSync(join(directory, name)).mtimeMs;
-    const oldest =
-      gone.length <= REMOVED_DIRECTORIES_MAX
-        ? []
-        : gone.toSorted((a, b) => changedAt(b) - changedAt(a)).slice(REMOVED_DIRECTORIES_MAX);
+    if (gone.length <= REMOVED_DIRECTORIES_MAX) return;
+    const oldest = gone.toSorted((a, b) => changedAt(b) - changedAt(a)).slice(REMOVED_DIRECTORIES_MAX);
     for (const name of oldest) rmSync(join(directory, name), { recursive: true, force: true });
   }
 
@@ -153,7 +151,7 @@ export class Supervisor {
     return {
       argv: [
         ...this.#options.command,
-        ...workerArgs({ worker, spec, statusFile, labels }),
+        ...workerArgs({ worker, spec, statusFile }, labels),
         ...resourceArgs(spec, devices),
         ...(this.#options.workerMetrics ? ['--metrics-port', '0'] : []),
       ],
@@ -169,12 +167,7 @@ interface Start {
   readonly statusFile: string;
 }
 
-function workerArgs({
-  worker,
-  spec,
-  statusFile,
-  labels,
-}: Start & Pick<SupervisorOptions, 'labels'>): readonly string[] {
+function workerArgs({ worker, spec, statusFile }: Start, labels: SupervisorOptions['labels']): readonly string[] {
   const labelled = Object.entries(labels).flatMap(([name, value]) => ['--label', `${name}=${value}`]);
   return [
     ...['worker', '--name', worker.name, '--fleet', worker.fleet],

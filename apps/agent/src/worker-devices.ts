@@ -1,8 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import { DevicePool, type Devices, formatResources, type Resources } from '@reeve/tasks';
 import { AgentError } from './agent-error.ts';
+import { readJsonFile } from './json-file.ts';
 
 const FILE = 'devices.json';
 
@@ -30,11 +31,8 @@ export class WorkerDevices {
 
   /** Records the devices of a running worker that an earlier agent started. */
   adopt(worker: string): void {
-    try {
-      this.#pool.hold(worker, JSON.parse(readFileSync(join(this.#directory, worker, FILE), 'utf8')) as Devices);
-    } catch {
-      // The worker has no resources.
-    }
+    // A worker without resources has no file.
+    this.#pool.hold(worker, readJsonFile<Devices>(join(this.#directory, worker, FILE)) ?? {});
   }
 
   release(worker: string): void {

@@ -1,7 +1,8 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PRIVATE_FILE } from '@reeve/base/private-files';
 import type { FleetSpec, PlannedWorker } from '@reeve/fleets';
+import { readJsonFile } from './json-file.ts';
 import type { ProcessIdentity } from './process-identity.ts';
 
 const FILE = 'worker.json';
@@ -17,11 +18,7 @@ export interface WorkerState {
 
 /** Returns undefined if the file is missing or unreadable. */
 export function readWorkerState(directory: string): WorkerState | undefined {
-  try {
-    return JSON.parse(readFileSync(join(directory, FILE), 'utf8')) as WorkerState;
-  } catch {
-    return undefined;
-  }
+  return readJsonFile(join(directory, FILE));
 }
 
 export function writeWorkerState(directory: string, state: WorkerState): void {

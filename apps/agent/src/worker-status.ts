@@ -1,6 +1,7 @@
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import type { SessionKey } from '@reeve/client';
 import type { AttemptSummary } from '@reeve/fleets';
+import { readJsonFile } from './json-file.ts';
 
 /** The status file that a worker writes for its agent. */
 export interface WorkerStatus {
@@ -22,11 +23,7 @@ const SILENT_MS_MAX = 30_000;
 
 /** Returns undefined until the file exists. The worker replaces it atomically. */
 export function readWorkerStatus(file: string): WorkerStatus | undefined {
-  try {
-    return JSON.parse(readFileSync(file, 'utf8')) as WorkerStatus;
-  } catch {
-    return undefined;
-  }
+  return readJsonFile(file);
 }
 
 /** Whether a stopping worker is responsive and waiting for an at-most-once task. */

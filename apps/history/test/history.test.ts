@@ -9,7 +9,7 @@ import { silent } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { type HistoryOptions, runHistory } from '@reeve/history';
 import { HistoryStore, initialise, NamespaceStore } from '@reeve/task-store';
-import { encodeJournal, encodeStep, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
+import { encodeRecord, encodeWorker, type HistoryErasure, Layout, namespaceRoot } from '@reeve/tasks';
 import { atTestEnd, eventually, eventuallyPasses, freePort, startFaultProxy, temporaryDirectory } from '@reeve/testkit';
 import { LogFetcher } from '../src/archiver/log-fetcher.ts';
 import { StoreMonitor } from '../src/blobs/store-monitor.ts';
@@ -364,8 +364,8 @@ test('a run is archived with its steps and with the logs that its status does no
   const step = { name: 'charge', kind: 'step', state: 'succeeded', startedAt: 1 } as const;
   const journal = layout.stepsOf(idOf(1));
   for (const path of [layout.steps, journal.slice(0, journal.lastIndexOf('/'))]) await client.create(path, null);
-  await client.create(journal, encodeJournal({ submittedAt: 1, firstRun: 0, run: 0 }));
-  await client.create(`${journal}/a`, encodeStep({ ...step, failedTries, lastTry, value: 'large' }));
+  await client.create(journal, encodeRecord('journal', { submittedAt: 1, firstRun: 0, run: 0 }));
+  await client.create(`${journal}/a`, encodeRecord('step', { ...step, failedTries, lastTry, value: 'large' }));
   const history = [1, 2].map((attempt) => ({ attempt, workerId: 'w', endedAt: 1, code: 'handler_failed' }));
   await finish(client, layout, [
     makeRun(1, { status: { workerId: 'w', attempts: 3, history, log: '…end' } }),

@@ -18,7 +18,7 @@ import {
 import { AuditLogStore } from '@reeve/task-store/audit';
 import { childId } from '@reeve/task-store/child-id';
 import { type MigrationOptions, migrate, prepareMigration } from '@reeve/task-store/migration';
-import { decodeSignal, encodeJournal, encodeSignal, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { decodeRecord, encodeRecord, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage } from './stage.ts';
 
@@ -60,12 +60,15 @@ async function addOldData(stage: Stage) {
   const [a, b] = [await submitStep(stage, workflow, 'a'), await submitStep(stage, workflow, 'b')];
   const durable = await stage.submit();
   await addBucket(client, layout.steps, durable);
-  await client.create(layout.stepsOf(durable), encodeJournal({ submittedAt: 0, firstRun: 0, run: 0 }));
+  await client.create(layout.stepsOf(durable), encodeRecord('journal', { submittedAt: 0, firstRun: 0, run: 0 }));
   const ownId = await submitAs(stage, newId(), { parent: durable, attached: true });
   await addBucket(client, layout.signals, workflow);
   await client.create(layout.signalsOf(workflow), null);
   const send = (name: string) =>
-    client.create(`${layout.signalsOf(workflow)}/${name}~${'0'.repeat(22)}`, encodeSignal({ name, submittedAt: 1 }));
+    client.create(
+      `${layout.signalsOf(workflow)}/${name}~${'0'.repeat(22)}`,
+      encodeRecord('signal', { name, submittedAt: 1 }),
+    );
   await send('early');
   // A retry raises the version of the spec.
   await client.setData(layout.task(workflow), (await client.getData(layout.task(workflow))).data);
@@ -96,7 +99,7 @@ async function expectMigrated(stage: Stage, ids: Awaited<ReturnType<typeof addOl
   const folder = layout.signalsOf(ids.workflow);
   const names = (await client.getChildren(folder)).toSorted();
   const signals = await Promise.all(
-    names.map(async (name) => decodeSignal((await client.getData(`${folder}/${name}`)).data)),
+    names.map(async (name) => decodeRecord('signal', (await client.getData(`${folder}/${name}`)).data)),
   );
   expect(signals.map(({ name, sentIn }) => [name, sentIn])).toEqual([
     ['early', undefined],

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { sleep } from '@reeve/base/timers';
 import type { RunningMaster } from '@reeve/master';
 import { addPlainFolders, listRequiredFolders, NamespaceStore, requireRoomForWorker } from '@reeve/task-store';
-import { decodeFullness, encodeNamespace, encodePrimary, Layout } from '@reeve/tasks';
+import { decodeRecord, encodePrimary, encodeRecord, Layout } from '@reeve/tasks';
 import { atTestEnd, eventually, seededRandom, TEST_SEED } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
@@ -70,7 +70,7 @@ describe('masters and namespaces', () => {
     const master = await stage.master('m');
     await eventually(() => leads(master).length === 2, { what: 'the master is primary in the other namespaces' });
     await addPlainFolders(stage.client, listRequiredFolders(images));
-    await stage.client.setData(images.root, encodeNamespace({ phase: 'in_use' }));
+    await stage.client.setData(images.root, encodeRecord('namespace', { phase: 'in_use' }));
     await eventually(() => leads(master).length === 3, { what: 'the master is primary in all namespaces' });
   });
 
@@ -158,7 +158,7 @@ describe('namespace bounds', () => {
     taskIds.push(await images.submit({ work }));
     await eventually(isFull, { what: 'the namespace is full' });
     const { data } = await images.client.getData(images.layout.full);
-    expect(decodeFullness(data)).toEqual({ bound, max: Object.values(bounds)[0] });
+    expect(decodeRecord('fullness', data)).toEqual({ bound, max: Object.values(bounds)[0] });
     await worker.has(...taskIds);
     if (bound === 'tasks') for (const taskId of taskIds) await worker.end(taskId);
     else await store.limit('images', { bytes: null });

@@ -10,7 +10,7 @@ import { initialise, TaskStore, WorkerStore } from '@reeve/task-store';
 import {
   decodeStatus,
   encodeAssignment,
-  encodeBatch,
+  encodeRecord,
   Layout,
   newTaskId,
   SPEC_DEFAULTS,
@@ -144,7 +144,7 @@ async function begin(modules: readonly string[] = []) {
   const giveAgain = async (taskId: TaskId, how: 'alone' | 'in a batch' = 'alone') => {
     await direct.delete(layout.status(taskId));
     if (how === 'alone') await assign(taskId);
-    else await direct.create(layout.batch(WORKER, 'b'), encodeBatch({ taskIds: [taskId] }));
+    else await direct.create(layout.batch(WORKER, 'b'), encodeRecord('batch', { taskIds: [taskId] }));
   };
   const ended = (taskId: TaskId) =>
     eventually(() => direct.exists(layout.status(taskId)), { what: 'the task finishes' });

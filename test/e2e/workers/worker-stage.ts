@@ -6,7 +6,7 @@ import { type Client, connect } from '@reeve/client';
 import { initialise, TaskStore } from '@reeve/task-store';
 import {
   type Assignment,
-  decodeRetry,
+  decodeRecord,
   decodeStatus,
   encodeAssignment,
   Layout,
@@ -125,7 +125,7 @@ export class WorkerStage {
   }
 
   async retry(taskId: TaskId) {
-    const read = async () => decodeRetry((await this.client.getData(this.layout.retry(taskId))).data);
+    const read = async () => decodeRecord('retry', (await this.client.getData(this.layout.retry(taskId))).data);
     return await eventually(read, { what: `task ${taskId} has a retry record` });
   }
 

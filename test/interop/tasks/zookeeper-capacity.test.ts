@@ -14,7 +14,7 @@ import {
   toWriteLimit,
   WorkerStore,
 } from '@reeve/task-store';
-import { type Completion, decodeRetry, decodeStatus, Layout, newTaskId, type TaskId } from '@reeve/tasks';
+import { type Completion, decodeRecord, decodeStatus, Layout, newTaskId, type TaskId } from '@reeve/tasks';
 import {
   atTestEnd,
   type Engine,
@@ -140,7 +140,7 @@ test('a checkpoint without room defers its task, which frees its slot and finish
   });
   expect(await once.result()).toBe('saved');
   const layout = new Layout('/reeve');
-  const record = decodeRetry((await admin.getData(layout.retry(deferred.taskId as TaskId))).data);
+  const record = decodeRecord('retry', (await admin.getData(layout.retry(deferred.taskId as TaskId))).data);
   expect(record).toMatchObject({ deferrals: 1, lastError: { code: 'deferred' } });
   for (const { taskId } of [deferred, once])
     expect(await admin.exists(layout.checkpoint(taskId as TaskId))).toBeUndefined();
@@ -195,7 +195,7 @@ test('a full cluster records failures without their output, and keeps a final er
   const store = new WorkerStore(await open({ writeLimit: toWriteLimit(layout.root) }), 'w', layout);
   expect(await store.finish(completions)).toEqual(['written', 'written']);
   const dropped = expect.stringContaining('dropped');
-  expect(decodeRetry((await client.getData(layout.retry(retried))).data)).toEqual({
+  expect(decodeRecord('retry', (await client.getData(layout.retry(retried))).data)).toEqual({
     ...{ attempts: 1, workersLost: 0, notBefore: 7, log: dropped },
     lastError: { code: error.code, message: error.message },
   });

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { durableHandler, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
-import { encodeRetry, type RetryRecord } from '@reeve/tasks';
+import { encodeRecord, type RetryRecord } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { runWorker } from '../../src/index.ts';
 import { startReeve } from '../../src/testing.ts';
@@ -138,7 +138,7 @@ test('start() skips the backoff of a task whose changed() call was missing', asy
   const { connection, layout } = getSession(reeve);
   const retry = { ...((await task.describe()).retry as RetryRecord), notBefore: Date.now() + 3_600_000 };
   await connection.run(async (client) => {
-    await client.setData(layout.retry(task.taskId), encodeRetry(retry));
+    await client.setData(layout.retry(task.taskId), encodeRecord('retry', retry));
     await client.setData(layout.task(task.taskId), (await client.getData(layout.task(task.taskId))).data);
   });
   hasCall = true;

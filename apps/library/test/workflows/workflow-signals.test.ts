@@ -2,7 +2,7 @@ import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import type { Reeve, ShareableTaskHandle, WorkflowDefinition } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/changing';
-import { encodeSignal } from '@reeve/tasks';
+import { encodeRecord } from '@reeve/tasks';
 import { atTestEnd, eventuallyPasses } from '@reeve/testkit';
 import { startReeve } from '../../src/testing.ts';
 
@@ -39,7 +39,11 @@ const awaitWaits = (run: Run, names: readonly string[]) =>
 /** Sends a signal as version 1.2 does, without the number of the run. */
 async function sendUnstamped(run: Run, payload: string): Promise<void> {
   const { connection, layout } = getSession(reeve);
-  const data = encodeSignal({ name: 'approve', payload, submittedAt: (await run.describe()).spec.submittedAt });
+  const data = encodeRecord('signal', {
+    name: 'approve',
+    payload,
+    submittedAt: (await run.describe()).spec.submittedAt,
+  });
   await connection.run((client) => client.create(`${layout.signalsOf(run.taskId)}/approve~${payload}`, data), {});
 }
 

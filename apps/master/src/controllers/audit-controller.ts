@@ -1,10 +1,8 @@
-import { type Clock, codeOf, type Logger, messageOf } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
-import type { PrimaryStore } from '@reeve/task-store';
+import { codeOf, messageOf } from '@reeve/base';
+import type { TransactionPart } from '@reeve/client';
 import { type AuditBacklog, AuditLogStore, ConsoleMarks } from '@reeve/task-store/audit';
-import type { Layout } from '@reeve/tasks';
 import { toGapEntry } from '@reeve/tasks/audit';
-import type { Controller, EventType } from './controller.ts';
+import { BaseController, type Controller, type EventType, type TermParts, type Work } from './controller.ts';
 
 /** Each run rewrites the last pages, so the entries of this period share one. */
 const INTERVAL_MS = 1_000;
@@ -15,61 +13,44 @@ const CONSOLE_GRACE_MS = 120_000;
 const CONSOLE_LAG_MS = 60_000;
 const NO_BACKLOG: AuditBacklog = { items: [], entries: [], signals: [] };
 
-export interface AuditControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type AuditControllerOptions = TermParts<'client' | 'layout' | 'store' | 'clock' | 'logger'>;
 
 /** Moves audit entries from their inboxes into the log, which senders may not write, and reports lost consoles as gaps. */
-export class AuditController implements Controller {
-  readonly #options: AuditControllerOptions;
-  readonly #log: AuditLogStore;
-  readonly #sources: readonly string[];
+export class AuditController extends BaseController<AuditControllerOptions> implements Controller {
+  readonly #log = new AuditLogStore(this.options.client, this.options.layout);
+  readonly #sources = [`${this.options.layout.signalAudit}/`, `${this.options.layout.auditLog.folder}/`];
   /** The consoles without a session: when this term has noticed that. */
   #absent = new Map<string, number>();
   /** True at first, because an earlier term may have left entries. */
   #hasChanges = true;
-  #isBusy = false;
   #notBefore = 0;
 
-  constructor(options: AuditControllerOptions) {
-    this.#options = options;
-    this.#log = new AuditLogStore(options.client, options.layout);
-    const { auditLog, signalAudit } = options.layout;
-    this.#sources = [`${signalAudit}/`, `${auditLog.folder}/`];
-  }
-
   get dueAt(): number | undefined {
-    if (this.#isBusy) return undefined;
+    if (this.isBusy) return undefined;
     if (this.#hasChanges) return this.#notBefore;
     const since = Math.min(...this.#absent.values());
     return Number.isFinite(since) ? Math.max(this.#notBefore, since + CONSOLE_GRACE_MS) : undefined;
   }
 
   changed(path: string, type: EventType): void {
-    const { consoles } = this.#options.layout.auditLog;
+    const { consoles } = this.options.layout.auditLog;
     const isNews = type === 'created' && this.#sources.some((source) => path.startsWith(source));
     if (isNews || (type !== 'data_changed' && path.startsWith(consoles))) this.#hasChanges = true;
   }
 
-  work(): (() => Promise<void>) | undefined {
-    const { clock, logger } = this.#options;
+  work(): Work | undefined {
+    const { clock, logger } = this.options;
     const { dueAt } = this;
     if (dueAt === undefined || clock.now() < dueAt) return undefined;
     this.#hasChanges = false;
-    this.#isBusy = true;
-    return async () => {
+    return this.whileBusy(async () => {
       const problem = await this.#run().catch(toProblem);
       if (problem !== undefined) {
         logger.warn({ event: 'signal_audit_stalled', reason: problem }, 'cannot store audit entries; retrying');
         this.#hasChanges = true;
       }
       this.#notBefore = clock.now() + (problem === undefined ? INTERVAL_MS : STALLED_INTERVAL_MS);
-      this.#isBusy = false;
-    };
+    });
   }
 
   /** Returns the reason if entries remain. */
@@ -80,25 +61,25 @@ export class AuditController implements Controller {
       const problem = await this.#move(backlog);
       if (problem !== undefined) return problem;
       for (const { name, ...facts } of backlog.signals)
-        this.#options.logger.info({ event: 'signal_sent', signal: name, ...facts }, 'a signal was sent to a task');
+        this.options.logger.info({ event: 'signal_sent', signal: name, ...facts }, 'a signal was sent to a task');
       items = items.slice(Math.max(1, backlog.items.length));
     } while (items.length > 0);
     return this.#reportLostConsoles();
   }
 
   async #move(backlog: AuditBacklog, extra: readonly TransactionPart[] = []): Promise<string | undefined> {
-    const { since, epoch } = this.#options.store;
+    const { since, epoch } = this.options.store;
     return this.#write([...(await this.#log.planMove(backlog, `${since}-${epoch}`)), ...extra]);
   }
 
   async #write(parts: readonly TransactionPart[]): Promise<string | undefined> {
     if (parts.length === 0) return undefined;
-    const [refusal] = await this.#options.store.write({ items: [parts], toParts: (item) => item });
+    const [refusal] = await this.options.store.write({ items: [parts], toParts: (item) => item });
     return refusal && `another client has changed the audit log (${refusal.code})`;
   }
 
   async #reportLostConsoles(): Promise<string | undefined> {
-    const { client, layout, clock } = this.#options;
+    const { client, layout, clock } = this.options;
     const marks = (await new ConsoleMarks(client, layout).list()).filter(({ isConnected }) => !isConnected);
     const now = clock.now();
     this.#absent = new Map(marks.map(({ id }) => [id, this.#absent.get(id) ?? now]));

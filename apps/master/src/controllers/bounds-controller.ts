@@ -1,57 +1,37 @@
-import type { Clock, Logger } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
-import type { SchedulerState } from '@reeve/scheduler';
-import { countedBytes, type PrimaryStore, readBounds } from '@reeve/task-store';
-import { encodeFullness, type Fullness, isLimitReached, type Layout, type NamespaceBounds } from '@reeve/tasks';
-import type { Controller } from './controller.ts';
+import { countedBytes, readBounds } from '@reeve/task-store';
+import { encodeRecord, type Fullness, isLimitReached, type NamespaceBounds } from '@reeve/tasks';
+import { BaseController, type Controller, type TermParts, type Work } from './controller.ts';
 
 /** Minimum interval between checks. A namespace can overshoot its bound by what is submitted in this time. */
 const CHECK_INTERVAL_MS = 50;
 
-export interface BoundsControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly state: SchedulerState;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type BoundsControllerOptions = TermParts<'client' | 'layout' | 'store' | 'state' | 'clock' | 'logger'>;
 
 /** Publishes to submitters when a namespace reaches its task or byte bound. Idle in an unbounded namespace. */
-export class BoundsController implements Controller {
+export class BoundsController extends BaseController<BoundsControllerOptions> implements Controller {
   readonly followsTasks = true;
-  readonly #options: BoundsControllerOptions;
   #bounds: NamespaceBounds = {};
   /** The state last published; `unknown` until it is written in this term. */
   #published: Fullness['bound'] | 'none' | 'unknown' = 'unknown';
   #areBoundsStale = true;
   #isStale = true;
-  #isBusy = false;
   #checkAt = 0;
 
-  constructor(options: BoundsControllerOptions) {
-    this.#options = options;
-  }
-
   get dueAt(): number | undefined {
-    return this.#isBusy || !this.#isStale ? undefined : this.#checkAt;
+    return this.isBusy || !this.#isStale ? undefined : this.#checkAt;
   }
 
   changed(path: string): void {
-    if (path === this.#options.layout.root) this.#areBoundsStale = true;
+    if (path === this.options.layout.root) this.#areBoundsStale = true;
     if (this.#areBoundsStale || this.#isBounded) this.#isStale = true;
   }
 
-  work(): (() => Promise<void>) | undefined {
-    const now = this.#options.clock.now();
-    if (this.#isBusy || !this.#isStale || now < this.#checkAt) return undefined;
-    this.#isBusy = true;
+  work(): Work | undefined {
+    const now = this.options.clock.now();
+    if (this.isBusy || !this.#isStale || now < this.#checkAt) return undefined;
     this.#isStale = false;
     this.#checkAt = now + CHECK_INTERVAL_MS;
-    return async () => {
-      await this.#check();
-      this.#isBusy = false;
-    };
+    return this.whileBusy(() => this.#check());
   }
 
   get #isBounded(): boolean {
@@ -59,7 +39,7 @@ export class BoundsController implements Controller {
   }
 
   async #check(): Promise<void> {
-    const { client, layout } = this.#options;
+    const { client, layout } = this.options;
     if (this.#areBoundsStale) {
       this.#areBoundsStale = false;
       this.#bounds = await readBounds(client, layout.root);
@@ -71,7 +51,7 @@ export class BoundsController implements Controller {
   }
 
   async #fullness(): Promise<Fullness | undefined> {
-    const { client, layout, state } = this.#options;
+    const { client, layout, state } = this.options;
     const { tasks, bytes } = this.#bounds;
     if (tasks !== undefined && this.#isReached('tasks', state.statistics.unfinished, tasks))
       return { bound: 'tasks', max: tasks };
@@ -85,11 +65,11 @@ export class BoundsController implements Controller {
   }
 
   async #publish(full: Fullness | undefined): Promise<void> {
-    const { store, layout, logger } = this.#options;
+    const { store, layout, logger } = this.options;
     if (full === undefined) {
       await store.write({ items: [layout.full], toParts: (path) => [{ op: 'setData', path, data: null }] });
     } else {
-      await store.put(layout.full, encodeFullness(full));
+      await store.put(layout.full, encodeRecord('fullness', full));
       logger.info({ event: 'namespace_full', ...full }, 'namespace is full; rejecting new tasks');
     }
     this.#published = full?.bound ?? 'none';

@@ -1,32 +1,31 @@
-import type { Clock, Logger } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import type { BreakerGate, CircuitChange } from '@reeve/scheduler';
-import type { PrimaryStore, ThrottleReader } from '@reeve/task-store';
+import type { ThrottleReader } from '@reeve/task-store';
 import {
   encodeOpenRecord,
-  type Layout,
   openBreakerPath,
   openBreakersPath,
   parseBreakerMark,
   toBucketId,
   unescapeName,
 } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import {
+  BaseController,
+  type Controller,
+  type EventType,
+  type TermParts,
+  toZnodeName,
+  type Work,
+} from './controller.ts';
 
-export interface BreakerControllerOptions {
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface BreakerControllerOptions extends TermParts<'layout' | 'store' | 'clock' | 'logger'> {
   readonly gate: BreakerGate;
 }
 
 /** Applies and deletes the marks of workers, stores the open circuits, and closes one whose record an operator deletes. */
-export class BreakerController implements Controller {
-  readonly dueAt = undefined;
-  readonly #options: BreakerControllerOptions;
-  readonly #marksPrefix: string;
-  readonly #folder: string;
+export class BreakerController extends BaseController<BreakerControllerOptions> implements Controller {
+  readonly #marksPrefix = `${this.options.layout.holds}/`;
+  readonly #folder = openBreakersPath(this.options.layout);
   /** The paths of the marks that have yet to be deleted. */
   readonly #marks = new Set<string>();
   /** The paths of the records that exist, or are being created. */
@@ -37,14 +36,12 @@ export class BreakerController implements Controller {
   #isRestored = false;
 
   constructor(options: BreakerControllerOptions) {
-    this.#options = options;
-    this.#marksPrefix = `${options.layout.holds}/`;
-    this.#folder = openBreakersPath(options.layout);
+    super(options);
     options.gate.beginRestore();
   }
 
   async restore(reader: ThrottleReader): Promise<void> {
-    const { gate, layout, clock } = this.#options;
+    const { gate, layout, clock } = this.options;
     const [open, marks] = await Promise.all([reader.readOpenBreakers(), reader.listMarks()]);
     const paths = open.map((one) => openBreakerPath(layout, one));
     for (const path of paths) this.#stored.add(path);
@@ -56,15 +53,15 @@ export class BreakerController implements Controller {
   }
 
   changed(path: string, type: EventType): void {
-    if (type === 'created' && path.startsWith(this.#marksPrefix) && parseBreakerMark(toName(path)) !== undefined) {
+    if (type === 'created' && path.startsWith(this.#marksPrefix) && parseBreakerMark(toZnodeName(path)) !== undefined) {
       this.#marks.add(path);
       if (this.#isRestored) this.#apply(path);
     }
     if (type === 'deleted' && path.startsWith(`${this.#folder}/`) && !this.#deleting.delete(path)) this.#close(path);
   }
 
-  work(): (() => Promise<void>) | undefined {
-    const { gate, store } = this.#options;
+  work(): Work | undefined {
+    const { gate, store } = this.options;
     if (!this.#isRestored || (this.#marks.size === 0 && !gate.hasChanges)) return undefined;
     const items = [...this.#marks];
     this.#marks.clear();
@@ -78,26 +75,26 @@ export class BreakerController implements Controller {
 
   /** Resolves when the state so far is stored. A probe is assigned only then, so that a successor knows of it. */
   flush(): Promise<void> {
-    const changes = this.#options.gate.takeChanges();
+    const changes = this.options.gate.takeChanges();
     if (changes.length > 0) this.#lastWrite = this.#lastWrite.then(() => this.#write(changes));
     return this.#lastWrite;
   }
 
   #apply(path: string): void {
-    const mark = parseBreakerMark(toName(path));
-    if (mark !== undefined) this.#options.gate.mark(mark, this.#options.clock.now());
+    const mark = parseBreakerMark(toZnodeName(path));
+    if (mark !== undefined) this.options.gate.mark(mark, this.options.clock.now());
   }
 
   #close(path: string): void {
     if (!this.#stored.delete(path)) return;
-    const { gate, clock, logger } = this.#options;
-    const breaker = unescapeName(toName(path));
+    const { gate, clock, logger } = this.options;
+    const breaker = unescapeName(toZnodeName(path));
     gate.close(breaker, clock.now());
     logger.info({ event: 'breaker_closed', breaker, by: 'operator' }, 'an operator has closed a circuit breaker');
   }
 
   async #write(changes: readonly CircuitChange[]): Promise<void> {
-    const { store } = this.#options;
+    const { store } = this.options;
     const parts = changes.flatMap((change) => this.#toPart(change) ?? []);
     const needsFolder = parts.some(({ op }) => op === 'create');
     const toParts = (part: TransactionPart) => [part];
@@ -109,7 +106,7 @@ export class BreakerController implements Controller {
   }
 
   #toPart({ target, open }: CircuitChange): TransactionPart | undefined {
-    const { layout, logger, gate } = this.#options;
+    const { layout, logger, gate } = this.options;
     const breaker = toBucketId(target);
     const path = openBreakerPath(layout, target);
     if (open === undefined) {
@@ -126,8 +123,4 @@ export class BreakerController implements Controller {
     logger.warn({ event: 'breaker_opened', ...facts }, 'a circuit breaker has opened; holding its tasks');
     return { op: 'create', path, data };
   }
-}
-
-function toName(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1);
 }

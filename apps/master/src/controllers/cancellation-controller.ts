@@ -1,47 +1,29 @@
-import type { Logger } from '@reeve/base';
-import type { SchedulerState } from '@reeve/scheduler';
 import type { CancelledTask, CascadeStore } from '@reeve/task-store';
-import { isStopRequest, type Layout, type TaskId } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import { isStopRequest, type TaskId } from '@reeve/tasks';
+import { BaseController, type Controller, type EventType, type TermParts, type Work } from './controller.ts';
 
 const TASKS_PER_RUN = 500;
 
-export interface CancellationControllerOptions {
-  readonly layout: Layout;
+export interface CancellationControllerOptions extends TermParts<'layout' | 'state' | 'logger'> {
   readonly store: CascadeStore;
-  readonly state: SchedulerState;
-  readonly logger: Logger;
 }
 
 /** Passes cancellations on to children, and applies `force` to waiting tasks. Needs no worker. */
-export class CancellationController implements Controller {
-  readonly dueAt = undefined;
-  readonly #options: CancellationControllerOptions;
-  #isBusy = false;
-
-  constructor(options: CancellationControllerOptions) {
-    this.#options = options;
-  }
-
+export class CancellationController extends BaseController<CancellationControllerOptions> implements Controller {
   /** A repeated request may add `force` or `cascade`. */
   changed(path: string, type: EventType): void {
-    const { layout, state } = this.#options;
+    const { layout, state } = this.options;
     const location = type === 'data_changed' ? layout.locate(path) : undefined;
     if (location?.kind === 'cancel') state.cancellations.check(location.taskId);
   }
 
-  work(): (() => Promise<void>) | undefined {
-    const taskIds = this.#isBusy ? [] : this.#options.state.cancellations.takeUnchecked(TASKS_PER_RUN);
-    if (taskIds.length === 0) return undefined;
-    this.#isBusy = true;
-    return async () => {
-      await this.#check(taskIds);
-      this.#isBusy = false;
-    };
+  work(): Work | undefined {
+    const taskIds = this.isBusy ? [] : this.options.state.cancellations.takeUnchecked(TASKS_PER_RUN);
+    return taskIds.length === 0 ? undefined : this.whileBusy(() => this.#check(taskIds));
   }
 
   async #check(taskIds: readonly TaskId[]): Promise<void> {
-    const { state, store, logger } = this.#options;
+    const { state, store, logger } = this.options;
     const { cancelled, finishedChildren } = await store.readParents(taskIds);
     for (const { taskId, cancellation } of cancelled) if (cancellation.force === true) state.learnForced(taskId);
     // Without clean-up steps, a paused workflow needs no worker to end.
@@ -57,7 +39,7 @@ export class CancellationController implements Controller {
 
   #findReached(parent: CancelledTask): readonly { readonly parent: CancelledTask; readonly taskId: TaskId }[] {
     if (parent.finishedZxid === undefined && isStopRequest(parent.cancellation)) return [];
-    return this.#options.state.cancellations
+    return this.options.state.cancellations
       .listReached(parent.taskId, parent.cancellation, parent.finishedZxid)
       .map((taskId) => ({ parent, taskId }));
   }

@@ -1,15 +1,15 @@
-import { type Clock, codeOf, type Logger } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
-import type { CensusRound, SchedulerState, UncountedTask } from '@reeve/scheduler';
+import { codeOf } from '@reeve/base';
+import type { CensusRound, UncountedTask } from '@reeve/scheduler';
+import { countTasksPerRead, estimateTaskBytes, readChangeZxid, STATE_FOLDERS } from '@reeve/task-store';
+import { encodeCounts, type PathKind, type TaskId } from '@reeve/tasks';
 import {
-  countTasksPerRead,
-  estimateTaskBytes,
-  type PrimaryStore,
-  readChangeZxid,
-  STATE_FOLDERS,
-} from '@reeve/task-store';
-import { encodeCounts, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
-import { type Controller, type EventType, isTaskState } from './controller.ts';
+  BaseController,
+  type Controller,
+  type EventType,
+  isTaskState,
+  type TermParts,
+  type Work,
+} from './controller.ts';
 
 /** A round begins this long after the first change, so that it covers many and delays no assignment. */
 const DELAY_MS = 200;
@@ -24,38 +24,26 @@ const TASKS_PER_READ = 240;
 /** A round of several reads waits this much longer, because the scheduler is usually about to read the same records. */
 const BURST_DELAY_MS = 800;
 
-export interface CountsControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly state: SchedulerState;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface CountsControllerOptions
+  extends TermParts<'client' | 'layout' | 'store' | 'state' | 'clock' | 'logger'> {
   readonly retainGraceMs: number;
 }
 
 /** Runs the rounds of the census, and publishes their counts. Idle while no task changes. */
-export class CountsController implements Controller {
+export class CountsController extends BaseController<CountsControllerOptions> implements Controller {
   readonly followsTasks = true;
-  readonly #options: CountsControllerOptions;
-  readonly #folders: readonly string[];
+  readonly #folders = STATE_FOLDERS.map((folder) => `${this.options.layout[folder]}/`);
   /** The znode that was last created or deleted in those folders, unless a round has covered it. */
   #lastChanged: string | undefined;
   #zxid: number | undefined;
   #beginAt: number | undefined;
   #delayMs = DELAY_MS;
   #postponedMs = 0;
-  #isBusy = false;
   #hasWarned = false;
   #isStopped = false;
 
-  constructor(options: CountsControllerOptions) {
-    this.#options = options;
-    this.#folders = STATE_FOLDERS.map((folder) => `${options.layout[folder]}/`);
-  }
-
   get dueAt(): number | undefined {
-    return this.#isBusy ? undefined : (this.#beginAt ?? this.#options.state.census.outdatedAt);
+    return this.isBusy ? undefined : (this.#beginAt ?? this.options.state.census.outdatedAt);
   }
 
   changed(path: string, type: EventType, kind?: PathKind['kind']): void {
@@ -63,29 +51,29 @@ export class CountsController implements Controller {
     if (isTaskState(kind) || this.#folders.some((folder) => path.startsWith(folder))) this.#lastChanged = path;
   }
 
-  work(): (() => Promise<void>) | undefined {
-    if (this.#isBusy) return undefined;
-    const { client, layout, state, clock } = this.#options;
+  work(): Work | undefined {
+    if (this.isBusy) return undefined;
+    const { client, layout, state, clock } = this.options;
     const now = clock.now();
     if (this.#lastChanged !== undefined || (state.census.outdatedAt ?? Infinity) <= now)
       this.#beginAt ??= now + this.#delayMs;
     if (this.#beginAt === undefined || now < this.#beginAt) return undefined;
     const isBurst = state.census.uncounted > TASKS_PER_READ && this.#postponedMs < BURST_DELAY_MS;
     const unreadMax = Math.min(UNREAD_MAX, UNREAD_BYTES_MAX / estimateTaskBytes(client, layout.tasks));
-    this.#isBusy = !isBurst && state.statistics.counts.unread <= unreadMax;
-    this.#postponedMs = this.#isBusy ? 0 : this.#postponedMs + this.#delayMs;
-    this.#beginAt = this.#isBusy ? undefined : now + this.#delayMs;
-    return this.#isBusy ? () => this.#runRound() : undefined;
+    this.isBusy = !isBurst && state.statistics.counts.unread <= unreadMax;
+    this.#postponedMs = this.isBusy ? 0 : this.#postponedMs + this.#delayMs;
+    this.#beginAt = this.isBusy ? undefined : now + this.#delayMs;
+    return this.isBusy ? () => this.#runRound() : undefined;
   }
 
   /** The next term counts the same task views, so a round in flight must leave them alone. */
   stop(): void {
     this.#isStopped = true;
-    this.#options.state.census.stop();
+    this.options.state.census.stop();
   }
 
   async #runRound(): Promise<void> {
-    const { client, layout, state, store, clock } = this.#options;
+    const { client, layout, state, store, clock } = this.options;
     this.#zxid = await this.#readZxid();
     if (this.#isStopped) return;
     const round = state.census.beginRound(clock.now());
@@ -103,12 +91,12 @@ export class CountsController implements Controller {
     const data = encodeCounts({ epoch: store.epoch, zxid: this.#zxid, ...counts });
     await this.#publish(data);
     this.#delayMs = Math.max(DELAY_MS, data.length / BYTES_PER_MS, round.tallies.size / QUEUES_PER_MS);
-    this.#isBusy = false;
+    this.isBusy = false;
   }
 
   /** A full coordinator or a wrong ACL can refuse this write, which must not end the term. */
   async #publish(data: Buffer): Promise<void> {
-    const { store, layout, logger } = this.#options;
+    const { store, layout, logger } = this.options;
     try {
       await store.put(layout.counts, data);
       this.#hasWarned = false;
@@ -123,7 +111,7 @@ export class CountsController implements Controller {
 
   /** Events arrive in order, and before any reply that shows their write. So the census has seen all up to this zxid. */
   async #readZxid(): Promise<number> {
-    const { client, layout } = this.#options;
+    const { client, layout } = this.options;
     const path = this.#lastChanged;
     this.#lastChanged = undefined;
     if (this.#zxid === undefined) return readChangeZxid(client, layout);
@@ -132,7 +120,7 @@ export class CountsController implements Controller {
   }
 
   async #count(round: CensusRound, tasks: readonly UncountedTask[]): Promise<void> {
-    const { state, store, clock, retainGraceMs } = this.#options;
+    const { state, store, clock, retainGraceMs } = this.options;
     const read = async <T>(record: keyof UncountedTask['needs'], readAll: (ids: TaskId[]) => Promise<readonly T[]>) => {
       const some = tasks.filter(({ needs }) => needs[record]);
       const found = await readAll(some.map(({ view }) => view.taskId));

@@ -1,45 +1,34 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock, Logger } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
 import { type DrainedHosts, FleetPaths, findDrain, isDrained, workerName } from '@reeve/fleets';
-import type { SchedulerState, WorkerView } from '@reeve/scheduler';
+import type { WorkerView } from '@reeve/scheduler';
 import {
   type RetiredWorkers,
   readDrainedHosts,
   readRetiredWorkers,
   type WorkerRestrictions,
 } from '@reeve/task-store/fleets';
-import { isNotificationWorker, type Layout, type WorkerRecord } from '@reeve/tasks';
-import type { Controller } from './controller.ts';
+import { isNotificationWorker, type WorkerRecord } from '@reeve/tasks';
+import { BaseController, type Controller, type TermParts, type Work } from './controller.ts';
 
-export interface DrainControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly state: SchedulerState;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type DrainControllerOptions = TermParts<'client' | 'layout' | 'state' | 'clock' | 'logger'>;
 
 /**
  * Stops assigning tasks to workers on drained hosts, and to retired fleet workers. Notification workers are
  * exempt, so that draining a console's host loses no alerts.
  */
-export class DrainController implements Controller {
-  readonly #options: DrainControllerOptions;
-  readonly #paths: FleetPaths;
+export class DrainController extends BaseController<DrainControllerOptions> implements Controller {
+  readonly #paths = new FleetPaths(this.options.layout.root);
   #drained: DrainedHosts = new Map();
   readonly #retiredByHost = new Map<string, readonly string[]>();
   #retired: ReadonlySet<string> = new Set();
   /** The hosts whose plans must be read again. */
   readonly #replanned = new Set<string>();
-  #isBusy = false;
   /** Starts stale, because the drains may have changed since they were read before the term. */
   #isStale = true;
 
   /** @param restrictions read before the term, so that these workers get no tasks in its first moments */
   constructor(options: DrainControllerOptions, restrictions: WorkerRestrictions) {
-    this.#options = options;
-    this.#paths = new FleetPaths(options.layout.root);
+    super(options);
     this.#applyDrains(restrictions.drained);
     this.#applyRetired(restrictions.retired);
   }
@@ -56,28 +45,26 @@ export class DrainController implements Controller {
     if (place?.folder === 'host-plans' || place?.folder === 'hosts') this.#isStale = true;
   }
 
-  work(): (() => Promise<void>) | undefined {
-    if (this.#isBusy) return undefined;
-    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#options.clock.now();
+  work(): Work | undefined {
+    if (this.isBusy) return undefined;
+    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.options.clock.now();
     if (!this.#isStale && !isDue) return undefined;
-    this.#isBusy = true;
     this.#isStale = false;
     const replanned = [...this.#replanned];
     this.#replanned.clear();
-    return async () => {
-      const { client, layout } = this.#options;
+    return this.whileBusy(async () => {
+      const { client, layout } = this.options;
       const [drained, retired] = await Promise.all([
         readDrainedHosts(client, layout.root),
         readRetiredWorkers(client, { root: layout.root, hosts: replanned }),
       ]);
       this.#applyDrains(drained);
       this.#applyRetired(retired);
-      this.#isBusy = false;
-    };
+    });
   }
 
   #applyDrains(read: DrainedHosts): void {
-    const { clock, state, logger } = this.#options;
+    const { clock, state, logger } = this.options;
     const now = clock.now();
     const drained = new Map([...read].filter(([, drain]) => isDrained({ drain }, now)));
     if (isDeepStrictEqual(drained, this.#drained)) return;
@@ -96,11 +83,11 @@ export class DrainController implements Controller {
     const changed = retired.symmetricDifference(this.#retired);
     this.#retired = retired;
     if (changed.size > 0)
-      this.#options.state.workers.holdBack(this.#isHeldBack, (worker) => changed.has(workerName(worker)));
+      this.options.state.workers.holdBack(this.#isHeldBack, (worker) => changed.has(workerName(worker)));
   }
 
   readonly #isHeldBack = ({ workerId }: WorkerView, record: WorkerRecord): boolean => {
     if (this.#retired.has(workerName({ workerId }))) return true;
-    return !isNotificationWorker(record) && findDrain(this.#drained, record, this.#options.clock.now()) !== undefined;
+    return !isNotificationWorker(record) && findDrain(this.#drained, record, this.options.clock.now()) !== undefined;
   };
 }

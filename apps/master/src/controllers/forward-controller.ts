@@ -1,9 +1,14 @@
-import { type Clock, codeOf, eachLimited, type Logger } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
-import type { ClusterState } from '@reeve/scheduler';
-import { forwardSignals, listFolders, type PrimaryStore } from '@reeve/task-store';
-import { isStartSignal, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import { codeOf, eachLimited, ignoreCodes } from '@reeve/base';
+import { forwardSignals, listFolders } from '@reeve/task-store';
+import { isStartSignal, type PathKind, type TaskId } from '@reeve/tasks';
+import {
+  BaseController,
+  type Controller,
+  type EventType,
+  type TermParts,
+  toZnodeName,
+  type Work,
+} from './controller.ts';
 
 const FOLDERS_PER_RUN = 500;
 const TASKS_IN_FLIGHT = 16;
@@ -22,28 +27,19 @@ const TASK_ERRORS: ReadonlySet<string> = new Set([
   'spec_invalid',
 ]);
 
-export interface ForwardControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly cluster: ClusterState;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type ForwardControllerOptions = TermParts<'client' | 'layout' | 'store' | 'cluster' | 'clock' | 'logger'>;
 
 /** Passes on the signals of submits that a task has finished without receiving, also in an earlier term. */
-export class ForwardController implements Controller {
+export class ForwardController extends BaseController<ForwardControllerOptions> implements Controller {
   readonly followsTasks = true;
-  readonly #options: ForwardControllerOptions;
   /** Tasks that may have such signals. */
   readonly #due = new Set<TaskId>();
   /** Tasks whose signals could not be passed on. They are due at `dueAt`. */
   readonly #postponed = new Set<TaskId>();
   dueAt: number | undefined;
-  #isBusy = false;
 
   constructor(options: ForwardControllerOptions) {
-    this.#options = options;
+    super(options);
     for (const { taskId, hasSignals } of options.cluster.tasks()) if (hasSignals) this.#addIfOver(taskId);
   }
 
@@ -53,46 +49,38 @@ export class ForwardController implements Controller {
 
   changed(path: string, type: EventType, kind?: PathKind['kind']): void {
     if (type !== 'created') return;
-    if (kind === 'status') this.#addIfOver(path.slice(path.lastIndexOf('/') + 1) as TaskId);
+    if (kind === 'status') this.#addIfOver(toZnodeName(path) as TaskId);
     else if (kind === undefined && isStartSignal(path))
-      this.#addIfOver(this.#options.layout.locateJournal(path)?.taskId);
+      this.#addIfOver(this.options.layout.locateJournal(path)?.taskId);
   }
 
-  work(): (() => Promise<void>) | undefined {
-    if (this.dueAt !== undefined && this.dueAt <= this.#options.clock.now()) {
+  work(): Work | undefined {
+    if (this.dueAt !== undefined && this.dueAt <= this.options.clock.now()) {
       for (const taskId of this.#postponed) this.#due.add(taskId);
       this.#postponed.clear();
       this.dueAt = undefined;
     }
-    if (this.#isBusy || this.#due.size === 0) return undefined;
+    if (this.isBusy || this.#due.size === 0) return undefined;
     const taskIds: TaskId[] = [];
     for (const taskId of this.#due) if (this.#due.delete(taskId) && taskIds.push(taskId) === FOLDERS_PER_RUN) break;
-    this.#isBusy = true;
-    return async () => {
-      await eachLimited(await this.#findHolders(taskIds), TASKS_IN_FLIGHT, (taskId) => this.#forward(taskId));
-      this.#isBusy = false;
-    };
+    return this.whileBusy(async () =>
+      eachLimited(await this.#findHolders(taskIds), TASKS_IN_FLIGHT, (taskId) => this.#forward(taskId)),
+    );
   }
 
   #addIfOver(taskId: TaskId | undefined): void {
-    const view = taskId && this.#options.cluster.task(taskId);
+    const view = taskId && this.options.cluster.task(taskId);
     if (view?.hasSignals && (view.finished || !view.hasSpec)) this.#due.add(view.taskId);
   }
 
   async #findHolders(taskIds: readonly TaskId[]): Promise<readonly TaskId[]> {
-    const { client, layout } = this.#options;
-    const folders = taskIds.map((taskId) => layout.signalsOf(taskId));
-    try {
-      const listings = await listFolders(client, folders);
-      return taskIds.filter((_, at) => listings[at]?.some(isStartSignal));
-    } catch (error) {
-      if (codeOf(error) !== 'record_refused') throw error;
-      return taskIds;
-    }
+    const { client, layout } = this.options;
+    const listings = await listFolders(client, taskIds.map(layout.signalsOf)).catch(ignoreCodes('record_refused'));
+    return listings === undefined ? taskIds : taskIds.filter((_, at) => listings[at]?.some(isStartSignal));
   }
 
   async #forward(taskId: TaskId): Promise<void> {
-    const { client, layout, store, clock, logger } = this.#options;
+    const { client, layout, store, clock, logger } = this.options;
     let reason = 'task_contended';
     try {
       for (let tries = 0; tries < TRIES_MAX; tries += 1)

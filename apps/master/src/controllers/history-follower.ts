@@ -6,7 +6,6 @@ import type { Controller } from './controller.ts';
 
 /** Follows the history processes for the primary's metrics, because a process that is down cannot report that itself. */
 export class HistoryFollower implements Controller {
-  readonly dueAt = undefined;
   /** The number of expected history processes that are not running. */
   missing = 0;
   readonly #store: HistoryStore;

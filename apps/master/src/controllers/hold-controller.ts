@@ -1,28 +1,26 @@
-import { type Clock, TimerHeap } from '@reeve/base';
+import { TimerHeap } from '@reeve/base';
 import type { RateGate } from '@reeve/scheduler';
-import type { PrimaryStore, StoredHold } from '@reeve/task-store';
-import { type Layout, parseHoldName } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import type { StoredHold } from '@reeve/task-store';
+import { parseHoldName } from '@reeve/tasks';
+import {
+  BaseController,
+  type Controller,
+  type EventType,
+  type TermParts,
+  toZnodeName,
+  type Work,
+} from './controller.ts';
 
-export interface HoldControllerOptions {
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
+export interface HoldControllerOptions extends TermParts<'layout' | 'store' | 'clock'> {
   readonly gate: RateGate;
 }
 
 /** Applies the holds that handlers request with `RetryAfter`, and deletes each when it has ended. */
-export class HoldController implements Controller {
-  readonly #options: HoldControllerOptions;
-  readonly #prefix: string;
+export class HoldController extends BaseController<HoldControllerOptions> implements Controller {
+  readonly #prefix = `${this.options.layout.holds}/`;
   /** The end of each hold, by key and path. Several attempts may hold one key. */
   readonly #byKey = new Map<string, Map<string, number>>();
   readonly #ends = new TimerHeap<StoredHold>(({ key, path }) => this.#byKey.get(key)?.has(path) === true);
-
-  constructor(options: HoldControllerOptions) {
-    this.#options = options;
-    this.#prefix = `${options.layout.holds}/`;
-  }
 
   get dueAt(): number | undefined {
     return this.#ends.dueAt;
@@ -38,14 +36,14 @@ export class HoldController implements Controller {
 
   changed(path: string, type: EventType): void {
     if (!path.startsWith(this.#prefix)) return;
-    const hold = parseHoldName(path.slice(path.lastIndexOf('/') + 1));
+    const hold = parseHoldName(toZnodeName(path));
     if (hold !== undefined && type === 'created') this.add({ ...hold, path });
     if (hold !== undefined && type === 'deleted') this.#remove({ ...hold, path });
   }
 
-  work(): (() => Promise<void>) | undefined {
+  work(): Work | undefined {
     if (this.#ends.size === 0) return undefined;
-    const { store, clock } = this.#options;
+    const { store, clock } = this.options;
     const now = clock.now();
     const items: StoredHold[] = [];
     for (let hold = this.#ends.takeDue(now); hold !== undefined; hold = this.#ends.takeDue(now)) {
@@ -64,6 +62,6 @@ export class HoldController implements Controller {
     let until: number | undefined;
     for (const end of this.#byKey.get(key)?.values() ?? []) until = Math.max(until ?? end, end);
     if (until === undefined) this.#byKey.delete(key);
-    this.#options.gate.setHold(key, until);
+    this.options.gate.setHold(key, until);
   }
 }

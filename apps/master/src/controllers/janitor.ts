@@ -1,8 +1,7 @@
-import type { Clock, Logger } from '@reeve/base';
-import type { FinishedParent, RetainedTask, Retention, SchedulerState, TaskView } from '@reeve/scheduler';
-import { type PrimaryStore, runNumber } from '@reeve/task-store';
+import type { FinishedParent, RetainedTask, Retention, TaskView } from '@reeve/scheduler';
+import { runNumber } from '@reeve/task-store';
 import { isUndone, isWorkflow, type RecordResult, type TaskId, type TaskStatus } from '@reeve/tasks';
-import type { BeforeDelete } from './controller.ts';
+import type { BeforeDelete, TermParts } from './controller.ts';
 import type { KeySweeper } from './key-sweeper.ts';
 
 /**
@@ -23,11 +22,7 @@ const MEASURED_PART = 1 / 50;
 
 type Unarchived = keyof typeof SWEEP_TASKS_MAX;
 
-export interface JanitorOptions {
-  readonly state: SchedulerState;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface JanitorOptions extends TermParts<'store' | 'state' | 'clock' | 'logger'> {
   readonly retention: Retention;
   readonly keys: KeySweeper;
   readonly beforeDelete: BeforeDelete;
@@ -161,11 +156,8 @@ export class Janitor {
       overdue.push(task.view);
     }
     await this.#recordGap(lost);
-    if (archivedZxid !== undefined && overdue.length > 0)
-      await store.raiseHorizon(
-        overdue.map(({ taskId }) => taskId),
-        context.now,
-      );
+    const overdueIds = overdue.map(({ taskId }) => taskId);
+    if (archivedZxid !== undefined && overdue.length > 0) await store.raiseHorizon(overdueIds, context.now);
     if (undone.length > 0) await this.#options.keys.markUndone(undone);
     const refused = await this.#delete(overdue);
     for (const task of tasks) if (refused.has(task.view)) state.finishedTasks.putBack(task);

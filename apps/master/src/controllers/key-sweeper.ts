@@ -1,18 +1,13 @@
-import type { Clock } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
-import { type PrimaryStore, planUndoneMarkers, sweepKeys } from '@reeve/task-store';
-import { buckets, findValue, type Layout, type TaskId } from '@reeve/tasks';
+import { planUndoneMarkers, sweepKeys } from '@reeve/task-store';
+import { buckets, findValue, type TaskId } from '@reeve/tasks';
+import type { TermParts } from './controller.ts';
 
 /** Keys checked per deleted task. This keeps the number of stale keys proportional to the live ones. */
 const KEYS_PER_TASK = 2;
 /** The cost of listing a bucket, in keys. It keeps sweeping cheap when there are no unique tasks. */
 const BUCKET_COST = 100;
 
-export interface KeySweeperOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
+export interface KeySweeperOptions extends TermParts<'client' | 'layout' | 'store' | 'clock'> {
   readonly isGone: (taskId: TaskId) => boolean;
 }
 

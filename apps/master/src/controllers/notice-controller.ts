@@ -1,10 +1,8 @@
-import type { Clock } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
-import { countTasksPerRead, type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
+import type { TransactionPart } from '@reeve/client';
+import { countTasksPerRead, readAll, TaskStore, toNames, toZnode } from '@reeve/task-store';
 import {
   buckets,
   buildCompletionNotice,
-  type Layout,
   newTaskParts,
   parseMarkName,
   type RecordResult,
@@ -14,16 +12,19 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import {
+  BaseController,
+  type Controller,
+  type EventType,
+  type TermParts,
+  toZnodeName,
+  type Work,
+} from './controller.ts';
 
 /** Maximum number of completions handled per write. */
 const COMPLETIONS_MAX = 100;
 
-export interface NoticeControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
+export interface NoticeControllerOptions extends TermParts<'client' | 'layout' | 'store' | 'clock'> {
   readonly isUnfinished: (taskId: TaskId) => boolean;
 }
 
@@ -32,23 +33,15 @@ export interface NoticeControllerOptions {
  * that creates the notification. So notification survives crashes, and does not depend on which process or release
  * finished the task.
  */
-export class NoticeController implements Controller {
+export class NoticeController extends BaseController<NoticeControllerOptions> implements Controller {
   readonly followsTasks = true;
-  readonly dueAt = undefined;
-  readonly #options: NoticeControllerOptions;
-  readonly #folder: string;
+  readonly #folder = `${this.options.layout.notices}/`;
   /** The names of the markers of unfinished tasks. */
   readonly #awaited = new Map<TaskId, Set<string>>();
   /** The names of the markers of finished or deleted tasks. */
   readonly #due = new Map<TaskId, Set<string>>();
   /** The end of the latest read or write. They run one after another. */
   #latest: Promise<void> | undefined;
-  #isBusy = false;
-
-  constructor(options: NoticeControllerOptions) {
-    this.#options = options;
-    this.#folder = `${options.layout.notices}/`;
-  }
 
   get hasUrgentWork(): boolean {
     return this.#due.size > 0;
@@ -57,19 +50,15 @@ export class NoticeController implements Controller {
   changed(path: string, type: EventType): void {
     const isMark = path.startsWith(this.#folder);
     if (!isMark && this.#awaited.size === 0) return;
-    const name = path.slice(path.lastIndexOf('/') + 1);
+    const name = toZnodeName(path);
     if (!isMark) this.#check(name as TaskId);
     else if (type === 'deleted') this.#forget(name);
     else if (type === 'created') this.#await(name);
   }
 
-  work(): (() => Promise<void>) | undefined {
-    if (this.#isBusy || (this.#latest !== undefined && this.#due.size === 0)) return undefined;
-    this.#isBusy = true;
-    return async () => {
-      await this.#notifyInTurn(() => [...this.#due.keys()].slice(0, COMPLETIONS_MAX));
-      this.#isBusy = false;
-    };
+  work(): Work | undefined {
+    if (this.isBusy || (this.#latest !== undefined && this.#due.size === 0)) return undefined;
+    return this.whileBusy(() => this.#notifyInTurn(() => [...this.#due.keys()].slice(0, COMPLETIONS_MAX)));
   }
 
   /** Creates the notifications of finished tasks now. Call it before their statuses are deleted. */
@@ -80,11 +69,10 @@ export class NoticeController implements Controller {
   #notifyInTurn(choose: () => readonly TaskId[]): Promise<void> {
     this.#latest = (this.#latest ?? this.#load()).then(async () => {
       const names = choose().flatMap((taskId) => [...(this.#due.get(taskId) ?? [])]);
-      const { client, layout } = this.#options;
+      const { client, layout } = this.options;
       while (names.length > 0) {
-        const marks = await this.#read(
-          names.slice(0, Math.min(COMPLETIONS_MAX, countTasksPerRead(client, layout.statuses))),
-        );
+        const count = Math.min(COMPLETIONS_MAX, countTasksPerRead(client, layout.statuses));
+        const marks = await this.#read(names.slice(0, count));
         names.splice(0, marks.length);
         await this.#notify(marks);
       }
@@ -94,13 +82,13 @@ export class NoticeController implements Controller {
 
   #await(name: string): void {
     const { taskId } = parseMarkName(name);
-    this.#awaited.set(taskId, (this.#awaited.get(taskId) ?? new Set<string>()).add(name));
+    this.#awaited.getOrInsert(taskId, new Set()).add(name);
     this.#check(taskId);
   }
 
   #check(taskId: TaskId): void {
     const names = this.#awaited.get(taskId);
-    if (names === undefined || this.#options.isUnfinished(taskId)) return;
+    if (names === undefined || this.options.isUnfinished(taskId)) return;
     this.#awaited.delete(taskId);
     this.#due.set(taskId, new Set([...(this.#due.get(taskId) ?? []), ...names]));
   }
@@ -116,13 +104,11 @@ export class NoticeController implements Controller {
 
   async #load(): Promise<void> {
     const folders = buckets.map((bucket) => ({ op: 'getChildren', path: `${this.#folder}${bucket}` }) as const);
-    for (const listed of await this.#options.client.multiRead(folders)) {
-      if ('children' in listed) for (const name of listed.children) this.#await(name);
-    }
+    for (const name of (await this.options.client.multiRead(folders)).flatMap(toNames)) this.#await(name);
   }
 
   async #notify(marks: readonly DueMark[]): Promise<void> {
-    const { store } = this.#options;
+    const { store } = this.options;
     const writes: MarkWrite[] = [];
     for (const mark of marks) {
       this.#forget(mark.name);
@@ -144,27 +130,23 @@ export class NoticeController implements Controller {
 
   /** If the results are larger than expected, only the first markers are returned. */
   async #read(names: readonly string[]): Promise<readonly DueMark[]> {
-    const { client, layout } = this.#options;
+    const { client, layout } = this.options;
     const tasks = new TaskStore(client, layout);
     const marks = names.map((name) => ({ name, ...parseMarkName(name) }));
     const taskIds = marks.map(({ taskId }) => taskId);
-    const urls = await readAll(
-      client,
-      names.map((name) => layout.notice(name as TaskId)),
-    );
+    const urls = await readAll(client, (names as readonly TaskId[]).map(layout.notice));
     // In this order, an unchanged version of the spec proves that the status belongs to the same run.
     const specs = await tasks.readSpecOutlines(taskIds);
     const statuses = await tasks.readFirstStatuses(taskIds);
     return marks.slice(0, statuses.length).map(({ name, taskId, hash }, at) => {
-      const url = urls[at];
-      const subscription =
-        hash !== undefined && url !== undefined && 'data' in url ? { hash, url: String(url.data) } : undefined;
+      const url = toZnode(urls[at]);
+      const subscription = hash === undefined ? undefined : url && { hash, url: String(url.data) };
       return { name, taskId, subscription, spec: specs[at], status: statuses[at] };
     });
   }
 
   #plan({ name, taskId, subscription, spec, status }: DueMark): MarkWrite {
-    const { layout, clock } = this.#options;
+    const { layout, clock } = this.options;
     const remove = { op: 'delete', path: layout.notice(name as TaskId) } as const;
     // A deleted or unreadable task gets no notification.
     if (spec?.kind !== 'found' || status?.kind !== 'found') return { name, unmark: [remove], submit: [] };

@@ -1,37 +1,27 @@
-import type { Clock } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import type { TransactionPart } from '@reeve/client';
 import type { Grant, LimitedSteps } from '@reeve/scheduler';
 import { PermitStore, type PrimaryStore } from '@reeve/task-store';
-import { encodePermit, type Layout, type TaskId } from '@reeve/tasks';
-import type { Controller, EventType } from './controller.ts';
+import { encodeRecord, type TaskId } from '@reeve/tasks';
+import { BaseController, type Controller, type EventType, type TermParts, type Work } from './controller.ts';
 import type { RateController } from './rate-controller.ts';
 
 /** The delay before a permit is read again whose grant was refused. If its worker has changed it, the event comes sooner. */
 const REFUSED_PAUSE_MS = 500;
 
-export interface PermitReaderOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly clock: Clock;
+export interface PermitReaderOptions extends TermParts<'client' | 'layout' | 'clock'> {
   readonly steps: LimitedSteps;
   /** Resolves once the limits include the changes that preceded the known permits. */
   readonly catchUp: () => Promise<void> | undefined;
 }
 
 /** Follows the permits of steps, from which the scheduler learns which steps wait and which run. */
-export class PermitReader implements Controller {
+export class PermitReader extends BaseController<PermitReaderOptions> implements Controller {
   dueAt: number | undefined;
-  readonly #options: PermitReaderOptions;
-  readonly #store: PermitStore;
+  readonly #store = new PermitStore(this.options.client, this.options.layout);
   readonly #unread = new Set<string>();
   readonly #refused = new Set<string>();
   /** The permits of the read in flight that have not been deleted since. The restore is the first such read. */
   #reading: Set<string> | undefined = new Set();
-
-  constructor(options: PermitReaderOptions) {
-    this.#options = options;
-    this.#store = new PermitStore(options.client, options.layout);
-  }
 
   /** Reads all permits. Nothing with a key may start before it resolves. */
   async restore(): Promise<void> {
@@ -40,20 +30,20 @@ export class PermitReader implements Controller {
   }
 
   changed(path: string, type: EventType): void {
-    if (this.#options.layout.ownerOfPermit(path) === undefined) return;
+    if (this.options.layout.ownerOfPermit(path) === undefined) return;
     if (type !== 'deleted') return void this.#unread.add(path);
     this.#unread.delete(path);
     this.#reading?.delete(path);
-    this.#options.steps.permitDeleted(path);
+    this.options.steps.permitDeleted(path);
   }
 
   readLater(path: string): void {
     this.#refused.add(path);
-    this.dueAt ??= this.#options.clock.now() + REFUSED_PAUSE_MS;
+    this.dueAt ??= this.options.clock.now() + REFUSED_PAUSE_MS;
   }
 
-  work(): (() => Promise<void>) | undefined {
-    if (this.dueAt !== undefined && this.dueAt <= this.#options.clock.now()) {
+  work(): Work | undefined {
+    if (this.dueAt !== undefined && this.dueAt <= this.options.clock.now()) {
       for (const path of this.#refused) this.#unread.add(path);
       this.#refused.clear();
       this.dueAt = undefined;
@@ -62,7 +52,7 @@ export class PermitReader implements Controller {
   }
 
   async #read(): Promise<void> {
-    const { layout, steps, catchUp } = this.#options;
+    const { layout, steps, catchUp } = this.options;
     const reading = new Set(this.#unread);
     this.#reading = reading;
     this.#unread.clear();
@@ -81,16 +71,13 @@ export interface PermitWriterOptions {
 }
 
 /** Writes the grants of steps, and deletes the permits that have outlived their assignments. */
-export class PermitWriter implements Controller {
-  readonly dueAt = undefined;
-  readonly #options: PermitWriterOptions;
-
+export class PermitWriter extends BaseController<PermitWriterOptions> implements Controller {
   constructor(options: PermitWriterOptions) {
-    this.#options = options;
+    super(options);
   }
 
-  work(): (() => Promise<void>) | undefined {
-    const { steps, store } = this.#options;
+  work(): Work | undefined {
+    const { steps, store } = this.options;
     const grants = steps.takeGrants();
     const orphans = steps.takeOrphans();
     if (grants.length + orphans.length === 0) return undefined;
@@ -101,10 +88,10 @@ export class PermitWriter implements Controller {
   }
 
   async #grant(grants: readonly Grant[]): Promise<void> {
-    const { steps, store, rates, reader } = this.#options;
+    const { steps, store, rates, reader } = this.options;
     const refusals = await rates.assign(grants, (extraParts) => {
       const toParts = (grant: Grant): TransactionPart[] => [
-        { op: 'setData', path: grant.path, data: encodePermit(grant.record), version: grant.version },
+        { op: 'setData', path: grant.path, data: encodeRecord('permit', grant.record), version: grant.version },
         ...(extraParts?.(grant) ?? []),
       ];
       return store.write({ items: grants, toParts, skipsDenied: true, skipsWhenFull: true });

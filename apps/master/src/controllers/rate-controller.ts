@@ -1,16 +1,14 @@
-import { type Clock, chunk } from '@reeve/base';
-import type { Coordination, TransactionPart } from '@reeve/client';
+import { chunk } from '@reeve/base';
+import type { TransactionPart } from '@reeve/client';
 import type { Decision, RateGate } from '@reeve/scheduler';
-import { type PrimaryStore, ThrottleReader } from '@reeve/task-store';
-import { type Assignment, encodeThrottle, type Layout, type Refusal, throttlePath } from '@reeve/tasks';
+import { type Refusals, ThrottleReader } from '@reeve/task-store';
+import { type Assignment, encodeThrottle, throttlePath } from '@reeve/tasks';
 import type { BreakerController } from './breaker-controller.ts';
-import type { Controller } from './controller.ts';
+import { BaseController, type Controller, type TermParts, type Work } from './controller.ts';
 import type { HoldController } from './hold-controller.ts';
 
 /** Records that are deleted before waiting assignments get a turn. */
 const DELETES_PER_TURN = 500;
-
-type Refusals = readonly (Refusal | undefined)[];
 
 /** The assignment of a task, or the grant of a step. */
 type Charged = Pick<Decision, 'charges'> & { readonly assignment?: MayProbe; readonly record?: MayProbe };
@@ -20,11 +18,7 @@ type MayProbe = Pick<Assignment, 'guard'>;
 /** Writes assignments, each in one transaction with the operations that `extraParts` returns for it. */
 type WriteAssignments = (extraParts?: (decision: Charged) => readonly TransactionPart[]) => Promise<Refusals>;
 
-export interface RateControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly clock: Clock;
+export interface RateControllerOptions extends TermParts<'client' | 'layout' | 'store' | 'clock'> {
   readonly gate: RateGate;
   readonly holds: HoldController;
   readonly breakers: BreakerController;
@@ -34,27 +28,26 @@ export interface RateControllerOptions {
 /**
  * Keeps rate limits exact across terms. It stores the usage of slow token buckets together with the assignments that cause
  * it, restores usage, holds, circuits and permits at the start of a term, and deletes the records of buckets that are full again.
+ * The scheduler's periodic pass is often enough for that.
  */
-export class RateController implements Controller {
-  /** The scheduler's periodic pass is often enough. */
-  readonly dueAt = undefined;
-  readonly #options: RateControllerOptions;
+export class RateController extends BaseController<RateControllerOptions> implements Controller {
   /** The ids of the buckets whose znodes exist. */
   readonly #stored = new Set<string>();
   #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #reader = new ThrottleReader(this.options.client, this.options.layout);
   #hasStarted = false;
 
   constructor(options: RateControllerOptions) {
-    this.#options = options;
+    super(options);
     options.gate.beginRestore();
   }
 
-  work(): (() => Promise<void>) | undefined {
+  work(): Work | undefined {
     if (!this.#hasStarted) {
       this.#hasStarted = true;
       return () => this.#restore();
     }
-    const { gate, clock } = this.#options;
+    const { gate, clock } = this.options;
     const full = gate.buckets.forgetFull(clock.now()).filter((id) => this.#stored.has(id));
     return full.length === 0 ? undefined : () => this.#delete(full);
   }
@@ -62,9 +55,9 @@ export class RateController implements Controller {
   /** Writes assignments with the usage that they cause, and then confirms or refunds their charges. */
   async assign(decisions: readonly Charged[], write: WriteAssignments): Promise<Refusals> {
     if (decisions.some(({ assignment, record }) => (assignment ?? record)?.guard?.isProbe))
-      await this.#options.breakers.flush();
+      await this.options.breakers.flush();
     if (decisions.every(({ charges }) => charges === undefined)) return write();
-    const { gate, clock } = this.#options;
+    const { gate, clock } = this.options;
     const isStored = this.#buildRecords(decisions).size > 0;
     const refusals = await (isStored ? this.#inTurn(() => this.#writeWithRecords(decisions, write)) : write());
     const now = clock.now();
@@ -81,7 +74,7 @@ export class RateController implements Controller {
     const records = this.#buildRecords(decisions);
     // Created beforehand, because any of the assignments may be refused.
     const missing = [...records].filter(([id]) => !this.#stored.has(id));
-    await this.#options.store.write({ items: missing, toParts: ([, record]) => [{ op: 'create', ...record }] });
+    await this.options.store.write({ items: missing, toParts: ([, record]) => [{ op: 'create', ...record }] });
     for (const [id] of missing) this.#stored.add(id);
     const refusals = await write(({ charges = [] }) =>
       charges.flatMap(({ bucketId }) => {
@@ -91,13 +84,13 @@ export class RateController implements Controller {
     );
     // An operator may have deleted a record. It is created again for the next assignment.
     const lost = decisions.filter((_, at) => refusals[at]?.code === 'no_node').flatMap(({ charges = [] }) => charges);
-    const found = await this.#reader().readUsage(lost.map(({ bucketId }) => bucketId));
+    const found = await this.#reader.readUsage(lost.map(({ bucketId }) => bucketId));
     for (const [at, { bucketId }] of lost.entries()) if (found[at] === undefined) this.#stored.delete(bucketId);
     return refusals;
   }
 
   #buildRecords(decisions: readonly Charged[]): ReadonlyMap<string, { path: string; data: Buffer }> {
-    const { gate, clock, layout } = this.#options;
+    const { gate, clock, layout } = this.options;
     const now = clock.now();
     const records = new Map<string, { path: string; data: Buffer }>();
     for (const id of new Set(decisions.flatMap(({ charges = [] }) => charges.map(({ bucketId }) => bucketId)))) {
@@ -108,8 +101,8 @@ export class RateController implements Controller {
   }
 
   async #restore(): Promise<void> {
-    const { gate, holds, breakers, permits, clock } = this.#options;
-    const reader = this.#reader();
+    const { gate, holds, breakers, permits, clock } = this.options;
+    const reader = this.#reader;
     const [found, ids] = await Promise.all([
       reader.readHolds(),
       reader.listBuckets(),
@@ -130,7 +123,7 @@ export class RateController implements Controller {
   }
 
   async #delete(ids: readonly string[]): Promise<void> {
-    const { gate, store, layout } = this.#options;
+    const { gate, store, layout } = this.options;
     for (const some of chunk(ids, DELETES_PER_TURN)) {
       await this.#inTurn(() => {
         // A bucket may have been used again meanwhile.
@@ -145,9 +138,5 @@ export class RateController implements Controller {
     const result = this.#lastWrite.then(write);
     this.#lastWrite = result;
     return result;
-  }
-
-  #reader(): ThrottleReader {
-    return new ThrottleReader(this.#options.client, this.#options.layout);
   }
 }

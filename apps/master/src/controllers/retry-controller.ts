@@ -1,25 +1,18 @@
-import { type Clock, eachLimited, type Logger } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
-import type { ClusterState, SchedulerState, TaskView } from '@reeve/scheduler';
-import { IdScan, type PrimaryStore, type RequestProgress, RetryStore } from '@reeve/task-store';
-import type { Layout, TaskId } from '@reeve/tasks';
+import { eachLimited } from '@reeve/base';
+import type { TaskView } from '@reeve/scheduler';
+import { IdScan, type RequestProgress, RetryStore } from '@reeve/task-store';
+import type { TaskId } from '@reeve/tasks';
 import type { Assigner, Unprepared } from '../scheduling/assigner.ts';
-import type { Controller } from './controller.ts';
+import { BaseController, type Controller, type TermParts, type Work } from './controller.ts';
 
 const REQUESTS_PER_RUN = 200;
 const REQUESTS_IN_FLIGHT = 16;
 /** Runs may overlap, so that a large family does not hold up the others. */
 const RUNS_MAX = 4;
 
-export interface RetryControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly cluster: ClusterState;
-  readonly state: SchedulerState;
+export interface RetryControllerOptions
+  extends TermParts<'client' | 'layout' | 'store' | 'cluster' | 'state' | 'clock' | 'logger'> {
   readonly assigner: Assigner;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**
@@ -27,18 +20,12 @@ export interface RetryControllerOptions {
  * for, and retries the children of a durable task. If that task has concurrency keys, it does so between the decision to
  * assign it and the write.
  */
-export class RetryController implements Controller {
-  readonly dueAt = undefined;
-  readonly #options: RetryControllerOptions;
+export class RetryController extends BaseController<RetryControllerOptions> implements Controller {
   #runs = 0;
 
-  constructor(options: RetryControllerOptions) {
-    this.#options = options;
-  }
-
-  work(): (() => Promise<void>) | undefined {
+  work(): Work | undefined {
     if (this.#runs === RUNS_MAX) return undefined;
-    const { state, assigner } = this.#options;
+    const { state, assigner } = this.options;
     const decisions = assigner.takeUnprepared();
     const views = state.requests.takeDue(REQUESTS_PER_RUN);
     if (decisions.length + views.length === 0) return undefined;
@@ -54,7 +41,7 @@ export class RetryController implements Controller {
   }
 
   async #prepareAssignment(retries: RetryStore, unprepared: Unprepared): Promise<void> {
-    const { cluster, state, assigner } = this.#options;
+    const { cluster, state, assigner } = this.options;
     const view = cluster.task(unprepared.decision.taskId);
     if (view === undefined || state.requests.holdBack(view)) return assigner.withdraw(unprepared);
     state.requests.begin(view);
@@ -65,11 +52,11 @@ export class RetryController implements Controller {
 
   #finish(view: TaskView, progress: RequestProgress): void {
     const awaited = progress.kind === 'waiting' ? progress.taskIds : [];
-    this.#options.state.requests.finish(view, progress.kind === 'ready' ? 'ready' : awaited);
+    this.options.state.requests.finish(view, progress.kind === 'ready' ? 'ready' : awaited);
   }
 
   #openStore(): RetryStore {
-    const { client, layout, store, cluster, clock, logger } = this.#options;
+    const { client, layout, store, cluster, clock, logger } = this.options;
     const scan = new IdScan(async () => cluster.listTaskIds());
     const onSkipped = (taskId: TaskId, reason: string) =>
       logger.warn(

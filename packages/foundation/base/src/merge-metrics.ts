@@ -15,11 +15,7 @@ const SAMPLE = /^([a-zA-Z_:][\w:]*)(?:\{(\}?))?/;
 /** Merges metrics into one text. The format allows one `HELP` and `TYPE` per name, followed by all of its samples. */
 export function mergeMetrics(sources: readonly MetricsSource[]): string {
   const families = new Map<string, Family>();
-  const findFamily = (name: string) => {
-    const family: Family = families.get(name) ?? { comments: new Map(), samples: [] };
-    families.set(name, family);
-    return family;
-  };
+  const findFamily = (name: string) => families.getOrInsert(name, { comments: new Map(), samples: [] });
   for (const { labels, text } of sources) {
     const added = Object.entries(labels).map(([name, value]) => `${name}="${escapeLabel(value)}"`);
     let declared: string | undefined;

@@ -36,20 +36,12 @@ export const STORED_FORMS: ValueCodec = { encode: requireStoredForm, decode: (st
  * @throws ValueError
  */
 export function encodeValue(value: unknown, root: string): unknown {
-  try {
-    return value === undefined ? undefined : encode(value, 0);
-  } catch (error) {
-    throw error instanceof Refusal ? error.toError(root) : error;
-  }
+  return value === undefined ? undefined : walk(root, () => encode(value, 0));
 }
 
 /** Returns the value of a stored form. Plain JSON is returned as it is. @throws ValueError */
 export function decodeValue(stored: unknown, root: string): unknown {
-  try {
-    return decode(stored, 'read');
-  } catch (error) {
-    throw error instanceof Refusal ? error.toError(root) : error;
-  }
+  return walk(root, () => decode(stored, 'read'));
 }
 
 /** Describes the first malformed tag of a stored form that comes from outside. */
@@ -64,9 +56,14 @@ export function findMalformedTag(stored: unknown, root: string): string | undefi
 }
 
 function requireStoredForm(stored: unknown, root: string): unknown {
+  walk(root, () => decode(stored, 'check'));
+  return stored;
+}
+
+/** Turns the refusal of a walk over a value into an error. */
+function walk(root: string, visit: () => unknown): unknown {
   try {
-    decode(stored, 'check');
-    return stored;
+    return visit();
   } catch (error) {
     throw error instanceof Refusal ? error.toError(root) : error;
   }

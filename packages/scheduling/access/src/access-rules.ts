@@ -102,11 +102,7 @@ class Rules {
 
   aclOf(path: string): readonly Acl[] {
     const kind = classifyPath(path);
-    const known = this.#lists.get(kind);
-    if (known !== undefined) return known;
-    const acl = freeze(buildAcl(this.#holders, kind));
-    this.#lists.set(kind, acl);
-    return acl;
+    return this.#lists.getOrInsertComputed(kind, () => freeze(buildAcl(this.#holders, kind)));
   }
 }
 

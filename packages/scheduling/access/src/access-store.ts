@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { codeOf, eachLimited } from '@reeve/base';
+import { chunk, codeOf, eachLimited, ignoreCodes } from '@reeve/base';
 import { type Acl, type Coordination, type RequestOptions, readMany, type TransactionPart } from '@reeve/client';
 import { AccessError } from './access-error.ts';
 import { accessPath, summaryPath } from './access-path.ts';
@@ -9,7 +9,6 @@ import { readAccess } from './read-access.ts';
 import { buildAcl, classifyPath, type RoleHolders } from './rights.ts';
 import { maskIdentity, type Role } from './roles.ts';
 
-const UPDATES_IN_FLIGHT = 16;
 const FOLDERS_PER_READ = 500;
 /** Nested namespaces have their own roles. */
 const NAMESPACES = 'namespaces';
@@ -152,8 +151,7 @@ export class AccessStore {
       const before = changed;
       if ((await this.#restrictRecord({ ...started, roles }, options)) === 'changed') changed += 1;
       for await (const paths of walkZnodes(this.#client, this.#root, options)) {
-        for (let at = 0; at < paths.length; at += BATCH_SIZE) {
-          const some = paths.slice(at, at + BATCH_SIZE);
+        for (const some of chunk(paths, BATCH_SIZE)) {
           const updates = await Promise.all(some.map((path) => this.#updateAcl(path, roles, options)));
           for (const [at, path] of some.entries()) if (updates[at] === 'refused') refused.add(path);
           looked += some.length;
@@ -198,9 +196,9 @@ export class AccessStore {
     const { roles } = record;
     const data = encodeSummary(record);
     const [path, acl] = [summaryPath(this.#root), buildAcl(roles, 'access-summary')];
-    await this.#client.create(path, data, { ...options, acl }).catch(unlessCode('node_exists'));
+    await this.#client.create(path, data, { ...options, acl }).catch(ignoreCodes('node_exists'));
     const update = await this.#updateAcl(accessPath(this.#root), roles, options);
-    await this.#client.setData(path, data, options).catch(unlessCode('no_auth'));
+    await this.#client.setData(path, data, options).catch(ignoreCodes('no_auth'));
     return update;
   }
 
@@ -244,17 +242,10 @@ export class AccessStore {
     }
   }
 
-  /** Gives znodes the ACLs of this release, if roles are in effect. Skips those that the caller may not change. */
-  async update(paths: readonly string[], options: RequestOptions = {}): Promise<void> {
-    const { roles, state } = await this.read(options);
-    if (state === 'in effect')
-      await eachLimited(paths, UPDATES_IN_FLIGHT, async (path) => void (await this.#updateAcl(path, roles, options)));
-  }
-
   async #makeFolders(roles: RoleHolders, options: RequestOptions): Promise<void> {
     for (const folder of FOLDERS) {
       const acl = buildAcl(roles, classifyPath(folder));
-      await this.#client.create(`${this.#root}/${folder}`, null, { ...options, acl }).catch(unlessCode('node_exists'));
+      await this.#client.create(`${this.#root}/${folder}`, null, { ...options, acl }).catch(ignoreCodes('node_exists'));
     }
   }
 
@@ -290,12 +281,7 @@ export class AccessStore {
   }
 
   async #readAcl(path: string, options?: RequestOptions): Promise<readonly Acl[] | undefined> {
-    try {
-      return (await this.#client.getAcl(path, options)).acl;
-    } catch (error) {
-      if (codeOf(error) === 'no_node') return undefined;
-      throw error;
-    }
+    return (await this.#client.getAcl(path, options).catch(ignoreCodes('no_node')))?.acl;
   }
 }
 
@@ -366,12 +352,6 @@ function isSame(a: readonly Acl[], b: readonly Acl[]): boolean {
   return text(a).join('\n') === text(b).join('\n');
 }
 
-function unlessCode(expected: string): (error: unknown) => void {
-  return (error) => {
-    if (codeOf(error) !== expected) throw error;
-  };
-}
-
 /** Picks at most `max` paths. A batch gets more than half of them only if the deeper ones leave room. */
 async function sampleZnodes(batches: AsyncIterable<readonly string[]>, max: number) {
   const half = Math.ceil(max / 2);
@@ -395,11 +375,8 @@ async function* walkZnodes(
   yield [root];
   const folders = [root];
   for (let some = folders.splice(0, FOLDERS_PER_READ); some.length > 0; some = folders.splice(0, FOLDERS_PER_READ)) {
-    const found = await readMany(
-      client,
-      some.map((path) => ({ op: 'getChildren', path })),
-      options,
-    );
+    const parts = some.map((path) => ({ op: 'getChildren', path }) as const);
+    const found = await readMany(client, parts, options);
     // Most folders have few children, and each batch costs the caller round trips.
     const inside = found.flatMap((result, at) =>
       'children' in result ? result.children.map((name) => `${some[at]}/${name}`) : [],

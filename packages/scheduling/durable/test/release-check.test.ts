@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { failed } from '@reeve/attempts/attempt/attempt-result';
-import { encodeStep, type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { encodeRecord, type JournalEntry, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { UNDOING_ENTRY } from '@reeve/tasks/journal';
 import { ABORTED, toInterrupted } from '../src/calls/durable-waits.ts';
 import { type JournalHead, toCheckedJournal } from '../src/release-check/checked-journal.ts';
@@ -87,7 +87,7 @@ describe('toCheckedJournal()', () => {
     ['the request has come during the undo of a failure', true, [interrupted, undoing], false],
   ])('tells whether to replay a cancellation if %s', (_, isCancelled, entries, expected) => {
     const stat = { czxid: 10, mzxid: 10, ctime: 0 };
-    const znodes = entries.map((entry) => ({ isEntry: true, data: Buffer.from(encodeStep(entry)), stat }));
+    const znodes = entries.map((entry) => ({ isEntry: true, data: Buffer.from(encodeRecord('step', entry)), stat }));
     const journal = { record: { submittedAt: 0, firstRun: 0, run: 0 }, czxid: 1 };
     const head = { ...HEAD, journal, run: 0, retried: undefined, isCancelled };
     expect(toCheckedJournal(head, { znodes, awaited: undefined })?.isCancelled).toBe(expected);
@@ -100,7 +100,7 @@ describe('toCheckedJournal()', () => {
     const znodes = states.map((state, at) => ({
       isEntry: true,
       data: Buffer.from(
-        encodeStep({ name: `s${at + 1}`, kind: 'step', state, after: at, order: at + 1, startedAt: 0 }),
+        encodeRecord('step', { name: `s${at + 1}`, kind: 'step', state, after: at, order: at + 1, startedAt: 0 }),
       ),
       stat: { czxid: 10 * (at + 1), mzxid: 10 * (at + 1), ctime: 0 },
     }));

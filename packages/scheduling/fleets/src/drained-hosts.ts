@@ -1,5 +1,5 @@
 import { HOST_LABEL, type WorkerRecord } from '@reeve/tasks';
-import type { Records } from './codec.ts';
+import type { Records } from './fleet.ts';
 import { type HostDrain, isDrained } from './fleet.ts';
 
 /** A worker id is the worker name followed by a hyphen and ten digits. */

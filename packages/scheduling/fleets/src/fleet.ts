@@ -1,259 +1,277 @@
-import type { Devices, Resources } from '@reeve/tasks';
+/* The records of fleets and hosts. Their types derive from the schemas that decode them. */
+
+import * as z from 'zod';
+
+type Stored<Schema extends z.ZodType> = Immutable<z.output<Schema>>;
+type Immutable<T> = T extends object ? { readonly [Name in keyof T]: Immutable<T[Name]> } : T;
+
+const count = z.int().min(0);
+const texts = z.record(z.string(), z.string());
+const list = z.array(z.string());
+const flag = z.literal(true).exactOptional();
+const resources = z.record(z.string(), z.number().min(0));
 
 /** The rolling deployment policy of a fleet. */
-export interface RollRule {
+const rollRule = z.object({
   /** Maximum number of new workers starting at once. */
-  readonly parallel: number;
+  parallel: count,
   /** Maximum number of workers above the desired count. */
-  readonly surge: number;
+  surge: count,
   /** How long a new worker must be ready before it counts as healthy. */
-  readonly healthyMs: number;
+  healthyMs: count,
   /** A new worker that is not healthy by this time is failing. */
-  readonly deadlineMs: number;
+  deadlineMs: count,
   /** Whether a failed revision rolls back to the last good one, or the rollout stops. */
-  readonly onFailure: 'back' | 'stop';
+  onFailure: z.enum(['back', 'stop']),
   /** The revision fails if the failure ratio of its attempts exceeds this value, between 0 and 1. */
-  readonly failuresMax?: number;
+  failuresMax: z.number().exactOptional(),
   /** How long `failuresMax` still applies after the rollout. */
-  readonly watchMs?: number;
+  watchMs: count.exactOptional(),
   /** Whether `reeve check-release` must pass before the rollout begins. */
-  readonly checkRelease?: true;
-}
+  checkRelease: flag,
+});
 
 /** The limits on the workers that a fleet keeps for tasks that are pinned to earlier releases. */
-export interface PinnedRule {
+const pinnedRule = z.object({
   /** Workers per release. */
-  readonly workers: number;
+  workers: count,
   /** The number of releases that have workers at once. */
-  readonly releasesMax: number;
-}
+  releasesMax: count,
+});
 
-export const PINNED_DEFAULT: PinnedRule = { workers: 1, releasesMax: 5 };
+export const PINNED_DEFAULT: Stored<typeof pinnedRule> = { workers: 1, releasesMax: 5 };
 
 /** The autoscaling policy of a fleet. */
-export interface ScaleRule {
-  readonly min: number;
-  readonly max: number;
+const scaleRule = z.object({
+  min: count,
+  max: count,
   /** The target time for clearing the backlog. */
-  readonly clearWithinMs: number;
-}
+  clearWithinMs: count,
+});
 
 /** The configuration and placement of a fleet's workers. */
-export interface FleetSpec {
+export type FleetSpec = Stored<typeof spec>;
+const spec = z.object({
   /** The SHA-256 of the release archive. Without it, the handler files are on the host. */
-  readonly release?: string;
+  release: z.string().exactOptional(),
   /** A download URL, used when no other host has the archive. */
-  readonly url?: string;
+  url: z.string().exactOptional(),
   /** Handler modules, relative to the release root. */
-  readonly handlers: readonly string[];
+  handlers: list,
   /** Handlers that a worker must have loaded to be healthy. */
-  readonly offers: readonly string[];
+  offers: list,
   /** A handler that each worker runs once as a start-up check. */
-  readonly check?: string;
-  readonly commands: 'allowed' | 'refused';
+  check: z.string().exactOptional(),
+  commands: z.enum(['allowed', 'refused']),
   /** The number of workers, in total or per host. */
-  readonly count: number;
-  readonly per: 'fleet' | 'host';
+  count,
+  per: z.enum(['fleet', 'host']),
   /** Required host labels, each with its accepted values. */
-  readonly hosts: Readonly<Record<string, readonly string[]>>;
-  readonly slots: number;
+  hosts: z.record(z.string(), list),
+  slots: count,
   /** Whether attempts share processes. */
-  readonly processes?: 'shared';
-  readonly queues: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
-  readonly env: Readonly<Record<string, string>>;
+  processes: z.literal('shared').exactOptional(),
+  queues: list,
+  labels: texts,
+  env: texts,
   /** Maps environment variables to the host files that contain their values. */
-  readonly secrets: Readonly<Record<string, string>>;
+  secrets: texts,
   /** The memory limit of one worker in MiB; 0 for unlimited. */
-  readonly memoryMb: number;
+  memoryMb: count,
   /** The counted resources that each worker takes from its host and offers to tasks. */
-  readonly resources?: Resources;
+  resources: resources.exactOptional(),
   /** The graceful shutdown timeout of a worker. */
-  readonly drainMs: number;
-  readonly roll: RollRule;
-  readonly scale?: ScaleRule;
-  readonly pinned?: PinnedRule;
-}
+  drainMs: count,
+  roll: rollRule,
+  scale: scaleRule.exactOptional(),
+  pinned: pinnedRule.exactOptional(),
+});
 
 /** One version of a fleet's spec. */
-export interface FleetRevision {
-  readonly revision: number;
-  readonly at: number;
-  readonly author: string;
-  readonly comment?: string;
+export type FleetRevision = Stored<typeof revision>;
+const revision = z.object({
+  revision: count,
+  at: z.number(),
+  author: z.string(),
+  comment: z.string().exactOptional(),
   /** A rollback is neither checked nor judged by `failuresMax`. */
-  readonly isRollback?: true;
+  isRollback: flag,
   /** The operator has overridden `checkRelease`. */
-  readonly skipsCheck?: true;
+  skipsCheck: flag,
   /** Why it failed, with a worker's last log lines. Recorded when the next revision replaces it. */
-  readonly failure?: string;
-  readonly spec: FleetSpec;
-}
+  failure: z.string().exactOptional(),
+  spec,
+});
 
 /** The desired state of a fleet: its recent revisions, with the current one last. */
-export interface FleetRecord {
-  readonly revisions: readonly FleetRevision[];
-}
-
-/** The observed state of a fleet, written by the primary. */
-export interface FleetState {
-  /** The last revision whose workers were all healthy. */
-  readonly good?: number;
-  /** The last failed revision. */
-  readonly failed?: { readonly revision: number; readonly reason: string };
-  /** The current worker count of an autoscaled fleet. */
-  readonly count?: number;
-  /** Since when fewer workers would have been enough. */
-  readonly lowSince?: number;
-  /** Why the fleet has not reached its desired state. */
-  readonly problem?: string;
-  readonly watch?: RolloutWatch;
-  /** The check of the last rollout. */
-  readonly check?: ReleaseCheck;
-  /** The releases that pinned tasks need besides the current one, newest first. */
-  readonly kept?: readonly KeptRelease[];
-}
+export type FleetRecord = Stored<typeof fleet>;
+const fleet = z.object({ revisions: z.array(revision).min(1) });
 
 /** A revision that `failuresMax` can still fail. */
-export interface RolloutWatch {
-  readonly revision: number;
+export type RolloutWatch = Stored<typeof watch>;
+const watch = z.object({
+  revision: count,
   /** The good revision before it. */
-  readonly from?: number;
+  from: count.exactOptional(),
   /** Handlers that only its predecessors had. */
-  readonly dropped?: readonly string[];
+  dropped: list.exactOptional(),
   /** Absent until its rollout is complete. */
-  readonly until?: number;
-}
+  until: z.number().exactOptional(),
+});
 
 /** `incomplete`: some tasks could not be checked. `error`: none could. */
-export type CheckOutcome = 'passed' | 'findings' | 'incomplete' | 'error';
+export type CheckOutcome = Stored<typeof checkOutcome>;
+const checkOutcome = z.enum(['passed', 'findings', 'incomplete', 'error']);
 
-export interface ReleaseCheck {
-  readonly revision: number;
-  readonly host: string;
-  readonly outcome: CheckOutcome | 'running';
+export type ReleaseCheck = Stored<typeof releaseCheck>;
+const releaseCheck = z.object({
+  revision: count,
+  host: z.string(),
+  outcome: z.enum(['running', ...checkOutcome.options]),
   /** The findings, or the error. */
-  readonly lines?: readonly string[];
-}
+  lines: list.exactOptional(),
+});
 
 /** A revision whose release has unfinished pinned tasks. */
-export interface PinnedRevision {
-  /** The name of the release. */
-  readonly release: string;
-  readonly revision: number;
-  readonly tasks: number;
-}
+export type PinnedRevision = Omit<KeptRelease, 'workers' | 'problem'>;
 
-export interface KeptRelease extends PinnedRevision {
+export type KeptRelease = Stored<typeof keptRelease>;
+const keptRelease = z.object({
+  /** The name of the release. */
+  release: z.string(),
+  revision: count,
+  tasks: count,
   /** The number of its planned workers. */
-  readonly workers: number;
+  workers: count,
   /** Why its tasks cannot run. */
-  readonly problem?: string;
-}
+  problem: z.string().exactOptional(),
+});
+
+/** The observed state of a fleet, written by the primary. */
+export type FleetState = Stored<typeof state>;
+const state = z.object({
+  /** The last revision whose workers were all healthy. */
+  good: count.exactOptional(),
+  /** The last failed revision. */
+  failed: z.object({ revision: count, reason: z.string() }).exactOptional(),
+  /** The current worker count of an autoscaled fleet. */
+  count: count.exactOptional(),
+  /** Since when fewer workers would have been enough. */
+  lowSince: z.number().exactOptional(),
+  /** Why the fleet has not reached its desired state. */
+  problem: z.string().exactOptional(),
+  watch: watch.exactOptional(),
+  /** The check of the last rollout. */
+  check: releaseCheck.exactOptional(),
+  /** The releases that pinned tasks need besides the current one, newest first. */
+  kept: z.array(keptRelease).exactOptional(),
+});
 
 /** A revision that a host runs `reeve check-release` for. */
-export interface PlannedCheck {
-  readonly fleet: string;
-  readonly revision: number;
-}
+export type PlannedCheck = Stored<typeof plannedCheck>;
+const plannedCheck = z.object({ fleet: z.string(), revision: count });
 
-export interface CheckResult extends PlannedCheck {
-  readonly outcome: CheckOutcome;
-  readonly lines: readonly string[];
-}
+export type CheckResult = Stored<typeof checkResult>;
+const checkResult = plannedCheck.extend({ outcome: checkOutcome, lines: list });
 
-export interface AttemptCounts {
-  readonly succeeded: number;
-  readonly failed: number;
-}
+export type AttemptCounts = Stored<typeof attemptCounts>;
+const attemptCounts = z.object({ succeeded: count, failed: count });
 
 /** Attempts of one durable handler. */
-export interface AttemptGroup extends AttemptCounts {
-  readonly handler: string;
+export type AttemptGroup = Stored<typeof attemptGroup>;
+const attemptGroup = attemptCounts.extend({
+  handler: z.string(),
   /** The attempts resumed tasks that are older than the worker. */
-  readonly isInherited?: true;
-}
+  isInherited: flag,
+});
 
 /** All attempts of a worker. `durable` breaks down those of durable handlers. */
-export interface AttemptSummary extends AttemptCounts {
-  readonly durable?: readonly AttemptGroup[];
-}
+export type AttemptSummary = Stored<typeof attemptSummary>;
+const attemptSummary = attemptCounts.extend({ durable: z.array(attemptGroup).exactOptional() });
 
 /** A worker assigned to a host. */
-export interface PlannedWorker {
+export type PlannedWorker = Stored<typeof plannedWorker>;
+const plannedWorker = z.object({
   /** The name of the process and the worker. */
-  readonly name: string;
-  readonly fleet: string;
-  readonly revision: number;
+  name: z.string(),
+  fleet: z.string(),
+  revision: count,
   /** It takes only the tasks that are pinned to its release. */
-  readonly pinnedOnly?: true;
-}
+  pinnedOnly: flag,
+});
 
 /** The workers that one host should run. The agent stops all others. */
-export interface HostPlan {
-  readonly workers: readonly PlannedWorker[];
+export type HostPlan = Stored<typeof hostPlan>;
+const hostPlan = z.object({
+  workers: z.array(plannedWorker),
   /** The workers that have left the plan and are still registered. They get no tasks, even if no agent stops them. */
-  readonly retired?: readonly PlannedWorker[];
-  readonly checks?: readonly PlannedCheck[];
+  retired: z.array(plannedWorker).exactOptional(),
+  checks: z.array(plannedCheck).exactOptional(),
   /** The specs of workers and checks by `fleet@revision`. */
-  readonly specs: Readonly<Record<string, FleetSpec>>;
+  specs: z.record(z.string(), spec),
   /** The digests of further releases that the host must not delete, because another host may have to fetch them. */
-  readonly releases?: readonly string[];
-}
+  releases: list.exactOptional(),
+});
 
-/**
- * `starting`: not healthy yet. `failing`: missed its deadline or crashed repeatedly, and is still being restarted.
- * `stopping`: draining its tasks.
- */
-export type WorkerPhase = 'starting' | 'healthy' | 'failing' | 'stopping';
+export type WorkerPhase = WorkerProcess['phase'];
 
 /** The state of a worker process, as reported by its agent. */
-export interface WorkerProcess extends PlannedWorker {
-  readonly phase: WorkerPhase;
-  readonly pid?: number;
-  readonly exits: number;
+export type WorkerProcess = Stored<typeof workerProcess>;
+const workerProcess = plannedWorker.extend({
+  /**
+   * `starting`: not healthy yet. `failing`: missed its deadline or crashed repeatedly, and is still being restarted.
+   * `stopping`: draining its tasks.
+   */
+  phase: z.enum(['starting', 'healthy', 'failing', 'stopping']),
+  pid: count.exactOptional(),
+  exits: count,
   /** Why the worker is not healthy, with its last log lines. */
-  readonly reason?: string;
+  reason: z.string().exactOptional(),
   /** Present if its revision has `failuresMax`. */
-  readonly attempts?: AttemptSummary;
+  attempts: attemptSummary.exactOptional(),
   /** Set when an at-most-once task has been running for a while. A rollout never interrupts it. */
-  readonly once?: 'running';
-}
+  once: z.literal('running').exactOptional(),
+});
 
 /** The state of a host, as reported by its agent. */
-export interface AgentRecord {
-  readonly host: string;
-  readonly pid: number;
-  readonly startedAt: number;
+export type AgentRecord = Stored<typeof agent>;
+const agent = z.object({
+  host: z.string(),
+  pid: count,
+  startedAt: z.number(),
   /** The `http://host:port` address that serves releases and logs. */
-  readonly address: string;
-  readonly labels: Readonly<Record<string, string>>;
+  address: z.string(),
+  labels: texts,
   /** Total memory for workers in MiB; 0 for unlimited. */
-  readonly memoryMb: number;
+  memoryMb: count,
   /** The counted resources for workers, including the number of each kind of device. */
-  readonly resources?: Resources;
-  readonly devices?: Devices;
+  resources: resources.exactOptional(),
+  devices: z.record(z.string(), list).exactOptional(),
   /** Such as `linux-x64`. */
-  readonly platform: string;
-  readonly node: string;
-  readonly workers: readonly WorkerProcess[];
+  platform: z.string(),
+  node: z.string(),
   /** The planned checks that have finished. */
-  readonly checks?: readonly CheckResult[];
-}
+  checks: z.array(checkResult).exactOptional(),
+  workers: z.array(workerProcess),
+});
 
 /** A period in which a host gets no new work. Open-ended without `until`. */
-export interface HostDrain {
-  readonly since: number;
-  readonly until?: number;
+export type HostDrain = Stored<typeof drain>;
+const drain = z.object({
+  since: z.number(),
+  until: z.number().exactOptional(),
   /** The operator who drained the host. */
-  readonly by?: string;
-  readonly reason?: string;
-}
+  by: z.string().exactOptional(),
+  reason: z.string().exactOptional(),
+});
 
 /** The operator's settings for a host. */
-export interface HostRecord {
-  readonly drain?: HostDrain;
-}
+export type HostRecord = Stored<typeof host>;
+const host = z.object({ drain: drain.exactOptional() });
+
+/** The record types by name. */
+export type Records = { readonly [Name in keyof typeof SCHEMAS]: Stored<(typeof SCHEMAS)[Name]> };
+export const SCHEMAS = { fleet, 'fleet state': state, host, 'host plan': hostPlan, agent };
 
 export function isDrained({ drain }: { readonly drain?: HostDrain | undefined }, now: number): boolean {
   return drain !== undefined && (drain.until === undefined || drain.until > now);

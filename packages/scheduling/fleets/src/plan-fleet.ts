@@ -5,7 +5,7 @@ import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.
 import { fits, fitsWithout, type HostCapacity, placeWorkers } from './placement.ts';
 import { planReleaseCheck } from './release-check.ts';
 import { judgeRollout } from './rollout-watch.ts';
-import { findRevision, workerKind } from './worker-kind.ts';
+import { findRevision, hasLatestKind } from './worker-kind.ts';
 
 /** The result of planning one fleet. */
 export interface FleetPlan {
@@ -86,7 +86,6 @@ class PlanStep {
   readonly #view: FleetView;
   readonly #hosts: Hosts;
   readonly #latest: FleetRevision;
-  readonly #kind: string;
   /** Caches whether a revision's workers match the latest revision. */
   readonly #kinds = new Map<number, boolean>();
   readonly #open: ReadonlySet<string>;
@@ -107,7 +106,6 @@ class PlanStep {
     this.#view = view;
     this.#hosts = hosts;
     this.#latest = latestRevision(view.record);
-    this.#kind = workerKind(this.#latest.spec);
     this.#open = new Set(hosts.capacities.map(({ agent }) => agent.host));
     this.#names = new Set([...view.members, ...view.stopping, ...view.retired].map(({ name }) => name));
   }
@@ -205,12 +203,7 @@ class PlanStep {
   }
 
   #isLatestKind(revision: number): boolean {
-    const known = this.#kinds.get(revision);
-    if (known !== undefined) return known;
-    const before = findRevision(this.#view.record, revision);
-    const isLatest = revision === this.#latest.revision || (before && workerKind(before.spec)) === this.#kind;
-    this.#kinds.set(revision, isLatest);
-    return isLatest;
+    return this.#kinds.getOrInsertComputed(revision, () => hasLatestKind(this.#view.record, revision));
   }
 
   /** Returns the new members of each group. */

@@ -9,7 +9,7 @@ import {
   type WorkerProcess,
 } from './fleet.ts';
 import { fits } from './placement.ts';
-import { workerKind } from './worker-kind.ts';
+import { hasLatestKind } from './worker-kind.ts';
 
 /** The progress of a rolling deployment. */
 export interface FleetProgress {
@@ -51,9 +51,7 @@ export function rolloutProgress(
   now: number,
 ): FleetProgress {
   const { spec } = latestRevision(record);
-  const kind = workerKind(spec);
-  const isLatest = (revision: number) =>
-    record.revisions.some((one) => one.revision === revision && workerKind(one.spec) === kind);
+  const isLatest = (revision: number) => hasLatestKind(record, revision);
   const listServing = (on: readonly HostReport[]) =>
     listFleetWorkers(name, on).filter(({ phase, pinnedOnly }) => phase !== 'stopping' && !pinnedOnly);
   const workers = listServing(hosts);

@@ -5,29 +5,21 @@ import { type FleetRecord, type FleetRevision, type FleetSpec, latestRevision } 
  * placement or rollout policy, and need no new workers.
  */
 export function workerKind(spec: FleetSpec): string {
-  return memoize(kinds, spec, serializeKind);
+  return kinds.getOrInsertComputed(spec, serializeKind);
 }
 
 /** Serializes a whole spec. */
 export function specText(spec: FleetSpec): string {
-  return memoize(texts, spec, JSON.stringify);
+  return texts.getOrInsertComputed(spec, JSON.stringify);
 }
 
+/** Specs are immutable and compared often, so their serializations are cached. */
 const kinds = new WeakMap<FleetSpec, string>();
 const texts = new WeakMap<FleetSpec, string>();
 
-/** Specs are immutable and compared often, so their serializations are cached. */
-function memoize(known: WeakMap<FleetSpec, string>, spec: FleetSpec, serialize: (spec: FleetSpec) => string): string {
-  const before = known.get(spec);
-  if (before !== undefined) return before;
-  const text = serialize(spec);
-  known.set(spec, text);
-  return text;
-}
-
 function serializeKind(spec: FleetSpec): string {
   const { count: _, per: __, hosts: ___, roll: ____, scale: _____, pinned: ______, ...own } = spec;
-  return JSON.stringify(own, Object.keys(own).toSorted().concat(nestedKeys(own)));
+  return JSON.stringify(own, Object.keys(own).toSorted().concat(nestedKeys(spec)));
 }
 
 /** Returns undefined if the revision has been pruned. */
@@ -48,11 +40,6 @@ export function listLatestRun(record: FleetRecord): readonly FleetRevision[] {
 }
 
 /** The key list of `JSON.stringify` applies to every level, so it must include the nested keys. */
-function nestedKeys({
-  labels,
-  env,
-  secrets,
-  resources = {},
-}: Pick<FleetSpec, 'labels' | 'env' | 'secrets' | 'resources'>): readonly string[] {
+function nestedKeys({ labels, env, secrets, resources = {} }: FleetSpec): readonly string[] {
   return [labels, env, secrets, resources].flatMap((values) => Object.keys(values)).toSorted();
 }

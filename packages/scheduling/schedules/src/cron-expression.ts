@@ -1,3 +1,4 @@
+import { messageOf } from '@reeve/base';
 import { CronExpressionParser } from 'cron-parser';
 import { CalendarError } from './calendar-error.ts';
 import { checkFields, findMisreading, normalise } from './cron-fields.ts';
@@ -76,7 +77,7 @@ function mergeLists(text: string): string {
 
 /** Rewords the parser's error message. */
 function explainParserError(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   if (/explicit day of month|loop limit|time span/i.test(message))
     return 'the expression never fires, because no such date exists';
   if (/alias|characters|NaN/.test(message)) return 'only numbers, JAN to DEC, SUN to SAT and * , - / # L are allowed';

@@ -1,4 +1,4 @@
-import { TimerHeap } from '@reeve/base';
+import { TimerHeap, tryParseJson } from '@reeve/base';
 import type { ReadResult } from '@reeve/client';
 import { SCHEDULE_RECORD_VERSION } from './codec.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
@@ -71,11 +71,6 @@ function estimateDueTime([definition, progress]: FoundSchedule, now: number): nu
 }
 
 function parseUnchecked<T>(found: ReadResult | undefined): T | undefined {
-  if (found === undefined || !('data' in found) || found.data === null) return undefined;
-  try {
-    const raw = JSON.parse(found.data.toString('utf8')) as T & { readonly v?: unknown };
-    return raw.v === SCHEDULE_RECORD_VERSION ? raw : undefined;
-  } catch {
-    return undefined;
-  }
+  const raw = Object(found !== undefined && 'data' in found ? tryParseJson(found.data) : undefined);
+  return raw.v === SCHEDULE_RECORD_VERSION ? raw : undefined;
 }

@@ -9,7 +9,7 @@ export interface StoredSchedule {
   readonly schedule: Schedule;
   readonly czxid: number;
   readonly version: number;
-  /** The creation time, by the coordinator's clock. The primary does not track it. */
+  /** The creation time, by the coordinator's clock. */
   readonly ctime?: number;
   /** The time of the last write, by the coordinator's clock. */
   readonly mtime: number;
@@ -79,8 +79,7 @@ export class ScheduleQueue {
 
   /** Parks a schedule until `wake` reports that the task has finished. */
   waitFor({ schedule }: QueuedSchedule, taskId: TaskId): void {
-    const names = this.#waiting.get(taskId) ?? new Set();
-    this.#waiting.set(taskId, names.add(schedule.name));
+    this.#waiting.getOrInsert(taskId, new Set()).add(schedule.name);
   }
 
   /** Whether a schedule is waiting for this task. */

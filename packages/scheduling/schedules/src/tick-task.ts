@@ -9,42 +9,38 @@ const SEED_STEP = 0x9e3779b9;
 /** The scheduled run that a task belongs to. */
 export type ScheduleTick = NonNullable<TaskSpec['schedule']>;
 
-/** The concurrency key that serializes the tasks of a schedule, unless they may overlap. */
-export function serialKey(name: string): string {
-  return scheduleLimitKey(name);
+interface TickIdentity {
+  readonly name: string;
+  readonly czxid: number;
+  readonly at: number;
 }
 
 /**
  * The task id of a tick. It is deterministic, so a tick creates one task even if several masters try. It includes the
  * czxid, so a schedule that is deleted and recreated fires again.
  */
-export function tickTaskId({
-  name,
-  czxid,
-  at,
-}: {
-  readonly name: string;
-  readonly czxid: number;
-  readonly at: number;
-}): TaskId {
+export function tickTaskId({ name, czxid, at }: TickIdentity): TaskId {
   return newTaskId(at, hashBytes(`${name} ${czxid} ${at}`, TASK_ID_RANDOM_BYTES));
 }
 
 /** The other id that a stored task of a backfilled tick may have. It depends on the backfilled range. */
 export function rangeBackfillTaskId(
-  { name, czxid, at }: { readonly name: string; readonly czxid: number; readonly at: number },
+  { name, czxid, at }: TickIdentity,
   { from, until, index }: { readonly from: number; readonly until: number; readonly index: number },
 ): TaskId {
   return newTaskId(until + index, hashBytes(`${name} ${czxid} ${at} ${from} ${until}`, TASK_ID_RANDOM_BYTES));
 }
 
 /** The task id of the nth backfill of a tick. It does not depend on the range, so overlapping backfills find each other. */
-export function backfillTaskId({ name, czxid, at }: Parameters<typeof tickTaskId>[0], nth: number): TaskId {
+export function backfillTaskId({ name, czxid, at }: TickIdentity, nth: number): TaskId {
   return newTaskId(at, hashBytes(`${name} ${czxid} ${at} backfill ${nth}`, TASK_ID_RANDOM_BYTES));
 }
 
 export function buildTickSpec(schedule: Schedule, tick: ScheduleTick, now: number): TaskSpec {
-  const keys = [...(schedule.task.keys ?? []), ...(schedule.overlap === 'allow' ? [] : [serialKey(schedule.name)])];
+  const keys = [
+    ...(schedule.task.keys ?? []),
+    ...(schedule.overlap === 'allow' ? [] : [scheduleLimitKey(schedule.name)]),
+  ];
   const { keys: _, ...task } = schedule.task;
   const waitMs = tick.reason === 'tick' ? (task.unique?.debounceMs ?? 0) : 0;
   const notBefore = waitMs === 0 ? 0 : now + waitMs;
@@ -61,7 +57,7 @@ export function buildLaneSpec(
   { tick, now }: { tick: ScheduleTick; now: number },
 ): TaskSpec {
   const spec = buildTickSpec({ ...schedule, overlap: 'allow' }, tick, now);
-  const key = serialKey(lane === 0 ? schedule.name : `${schedule.name}/${lane}`);
+  const key = scheduleLimitKey(lane === 0 ? schedule.name : `${schedule.name}/${lane}`);
   return { ...spec, keys: [...(spec.keys ?? []), key] };
 }
 

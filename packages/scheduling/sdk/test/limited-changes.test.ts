@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from '@jest/globals';
-import { encodeRetry, type TaskId } from '@reeve/tasks';
+import { encodeRecord, type TaskId } from '@reeve/tasks';
 import { getSession, selectTasks } from '../src/changing.ts';
 import type { Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -46,7 +46,7 @@ test('a task whose key is taken does not use up the limit of a retry, and is rep
 
 test('a repeated move with a limit passes over moved and attempted tasks', async () => {
   const [first, second, attempted] = await submit({}, {}, {});
-  const record = encodeRetry({ attempts: 1, workersLost: 0, notBefore: 0 });
+  const record = encodeRecord('retry', { attempts: 1, workersLost: 0, notBefore: 0 });
   await stage.client.create(stage.layout.retry(attempted as TaskId), record);
   for (const _ of [first, second]) await reeve.tasks.move(JOBS, { to: 'slow', limit: 1 });
   expect(await listIds({ queue: 'slow' })).toEqual([second, first]);

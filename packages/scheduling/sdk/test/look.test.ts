@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
-import { encodeRetry, type RetryRecord } from '@reeve/tasks';
+import { encodeRecord, type RetryRecord } from '@reeve/tasks';
 import { newTaskId, type Reeve, type TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -175,7 +175,10 @@ describe('oldestWaitingSince of status()', () => {
 
   async function submitTried(record: Pick<RetryRecord, 'notBefore' | 'suspended'>): Promise<void> {
     const { taskId } = await there.submit('resize');
-    await other.client.create(other.layout.retry(taskId), encodeRetry({ attempts: 1, workersLost: 0, ...record }));
+    await other.client.create(
+      other.layout.retry(taskId),
+      encodeRecord('retry', { attempts: 1, workersLost: 0, ...record }),
+    );
   }
 
   test('ignores tasks that are delayed, in a backoff or sleeping', async () => {

@@ -3,7 +3,7 @@ import { findLateTasks } from '@reeve/operations/query/late-tasks';
 import { MatchingTasks } from '@reeve/operations/query/matching-tasks';
 import { getSession } from '@reeve/sdk-core/connection/session-access';
 import type { IndexFilter } from '@reeve/task-index';
-import { bucketOf, encodeRetry, encodeSpec, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import { bucketOf, encodeRecord, encodeSpec, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import type { Reeve } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -19,7 +19,7 @@ beforeAll(async () => {
   const lastError = { code: 'handler_failed', message: 'no space left' };
   const past = { attempt: 1, workerId: 'h7-1', host: 'h7', release: '4f2a', endedAt: 1_000, code: lastError.code };
   const record = { attempts: 1, workersLost: 0, notBefore: 0, lastError, history: [past] };
-  await stage.client.create(stage.layout.retry(taskId), encodeRetry(record));
+  await stage.client.create(stage.layout.retry(taskId), encodeRecord('retry', record));
   again = taskId;
 });
 

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { encodeFullness, encodeStatus, Layout, type TaskId } from '@reeve/tasks';
+import { encodeRecord, encodeStatus, Layout, type TaskId } from '@reeve/tasks';
 import { Stage } from './stage.ts';
 
 let stage: Stage;
@@ -79,7 +79,7 @@ describe('quotas', () => {
     await expect(reeve.namespaces.limit('small', { tasks: 0 })).rejects.toMatchObject({ code: 'invalid_argument' });
     const small = await stage.reeve({ namespace: 'small' });
     const { full } = new Layout('/reeve/namespaces/small');
-    await stage.client.create(full, encodeFullness({ bound: 'tasks', max: 2 }));
+    await stage.client.create(full, encodeRecord('fullness', { bound: 'tasks', max: 2 }));
     await expect(small.submit('resize')).rejects.toMatchObject({
       code: 'namespace_full',
       message: expect.stringMatching(/limit of 2 unfinished tasks\. An operator .*limit small --tasks/),

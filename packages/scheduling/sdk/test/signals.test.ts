@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
 import { addBucket, JournalStore, TaskChangesStore } from '@reeve/task-store';
-import { encodeRetry, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
+import { encodeRecord, type JournalEntry, SIGNALS_PENDING_MAX, type WakeConditions } from '@reeve/tasks';
 import { RUN_END_ENTRY } from '@reeve/tasks/journal';
 import type { Reeve, ShareableTaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -157,7 +157,7 @@ describe('a suspended task', () => {
   async function suspend(suspended: WakeConditions): Promise<ShareableTaskHandle> {
     const task = await reeve.submit('flow');
     const record = { attempts: 1, workersLost: 1, notBefore: Date.now() + 3_600_000, suspended };
-    await stage.client.create(stage.layout.retry(task.taskId), encodeRetry(record));
+    await stage.client.create(stage.layout.retry(task.taskId), encodeRecord('retry', record));
     return task;
   }
   const reasonOf = async (task: ShareableTaskHandle) => (await task.describe()).reason?.code;

@@ -1,6 +1,6 @@
 import { beforeAll, expect, jest, test } from '@jest/globals';
 import { readCancellation, readChangeZxid, TaskChangesStore } from '@reeve/task-store';
-import { decodeCanceller, encodeCounts, encodePrimary, encodeRetry, type TaskId } from '@reeve/tasks';
+import { decodeCanceller, encodeCounts, encodePrimary, encodeRecord, type TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { type FindQuery, newTaskId, type Reeve, type TaskFilter, type TaskRequest } from '../src/index.ts';
 import { Stage } from './stage.ts';
@@ -20,7 +20,7 @@ beforeAll(async () => {
   const suspend = (taskId: TaskId, suspended: object) =>
     stage.client.create(
       stage.layout.retry(taskId),
-      encodeRetry({ attempts: 1, workersLost: 0, notBefore: Date.now() + 3_600_000, suspended }),
+      encodeRecord('retry', { attempts: 1, workersLost: 0, notBefore: Date.now() + 3_600_000, suspended }),
     );
   await submit('ready', { fairnessKey: 'acme' });
   await submit('delayed', { fairnessKey: '42', delay: '1h' });

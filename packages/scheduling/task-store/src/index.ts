@@ -38,9 +38,9 @@ export { toHistoryTlsOptions } from './history/history-tls.ts';
 export { addBucket, listFolders, planJournalDeletes } from './journals/journal-folders.ts';
 export { JournalStore } from './journals/journal-store.ts';
 export { readJournal, readJournalZnodes } from './journals/read-journal.ts';
-export { type Join, JoinStore } from './keys/join-store.ts';
+export { type Join, listJoiners, recordJoins } from './keys/join-store.ts';
 export { planUndoneMarkers, readKeys } from './keys/key-holders.ts';
-export { OnceStore } from './keys/once-store.ts';
+export { findOnceMarked, markOnceAncestors } from './keys/once-store.ts';
 export { type KeySearch, sweepKeys } from './keys/stale-keys.ts';
 export * from './keys/throttle-store.ts';
 export * from './keys/unique-store.ts';
@@ -51,6 +51,7 @@ export {
   ITEM_BYTES_MAX,
   type MultiWrite,
   measureParts,
+  type Refusals,
   writeMulti,
   writeOne,
 } from './multi-write.ts';
@@ -61,18 +62,30 @@ export * from './primary/primary-store.ts';
 export { type StoredGrant, submitGranted, watchSlotGrant } from './primary/slot-grant-store.ts';
 export * from './reads/change-zxid.ts';
 export { readOutlines, readPages, sampleOutlines } from './reads/read-pages.ts';
-export { existAll, readAll, toRecordResult, toSpecResult, unwrapRecord } from './reads/read-records.ts';
+export {
+  existAll,
+  findRecord,
+  readAll,
+  readZnode,
+  readZnodes,
+  toNames,
+  toRecordResult,
+  toSpecResult,
+  toZnode,
+  unwrapRecord,
+} from './reads/read-records.ts';
 export { BYTES_PER_READ, countTasksPerRead, estimateTaskBytes } from './reads/read-sizes.ts';
 export { readWaitingTasks, type UnreadTask } from './reads/read-waiting-tasks.ts';
 export { forwardSignals } from './signal-starts/forward-signals.ts';
 export { decodeStartSignal } from './signal-starts/start-signals.ts';
 export { type SignalledSubmit, submitWithSignal } from './signal-starts/submit-with-signal.ts';
+export type { Target } from './target.ts';
 export * from './task-store-error.ts';
 export { findCleanUpTasks } from './tasks/clean-up-tasks.ts';
 export { type DefaultsResult, storeDefaults } from './tasks/defaults-writes.ts';
 export { type EventOffers, EventStore, type StoredEvent } from './tasks/event-store.ts';
 export { readOriginalTimes } from './tasks/original-times.ts';
-export { RerunStore } from './tasks/rerun-store.ts';
+export { findReplaced, markReruns } from './tasks/rerun-store.ts';
 export { type GuardedOptions, isQueuedAfter, RunGuard, runNumber } from './tasks/run-guard.ts';
 export { SensitiveStore } from './tasks/sensitive-store.ts';
 export { specBytes } from './tasks/spec-bytes.ts';

@@ -1,7 +1,7 @@
-import { eachLimited } from '@reeve/base';
+import { chunkBySize, eachLimited } from '@reeve/base';
 import { type Coordination, MULTI_BYTES_TARGET, type RequestOptions, type TransactionPart } from '@reeve/client';
 import type { Refusal } from '@reeve/tasks';
-import { readParts, SMALL_READS_PER_REQUEST } from './reads/read-records.ts';
+import { readParts } from './reads/read-records.ts';
 
 /** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;
@@ -45,10 +45,12 @@ export interface MultiWrite<T> {
 export type WriteItems = <T>(
   batch: Omit<MultiWrite<T>, 'prefix' | 'suffix'>,
   options?: RequestOptions,
-) => Promise<readonly (Refusal | undefined)[]>;
+) => Promise<Refusals>;
 
 type Written = { readonly index: number; readonly parts: readonly TransactionPart[] };
-type Refusals = (Refusal | undefined)[];
+
+/** Indexed by item. Undefined for an item that was written. */
+export type Refusals = readonly (Refusal | undefined)[];
 
 /**
  * Writes all items and returns each one's refusal, if any. A multi that fails on an item is repeated without it, so a
@@ -59,8 +61,8 @@ export async function writeMulti<T>(
   client: Coordination,
   batch: MultiWrite<T>,
   options?: RequestOptions,
-): Promise<readonly (Refusal | undefined)[]> {
-  const refusals: Refusals = new Array(batch.items.length).fill(undefined);
+): Promise<Refusals> {
+  const refusals: Target['refusals'] = new Array(batch.items.length).fill(undefined);
   const codes = new Set(refusalCodes);
   if (batch.skipsWhenFull === true) codes.add('quota_exceeded');
   if (batch.skipsDenied === true) codes.add('no_auth');
@@ -70,7 +72,9 @@ export async function writeMulti<T>(
   const [bytesMax, inFlightMax] = client.isServerGuarded
     ? [LARGE_MULTI_BYTES, LARGE_REQUESTS_IN_FLIGHT]
     : [MULTI_BYTES_TARGET, REQUESTS_IN_FLIGHT];
-  const chunks = splitIntoMultis(client, batch, bytesMax);
+  const written = batch.items.values().map((item, index) => ({ index, parts: batch.toParts(item) }));
+  const measure = ({ parts }: Written) => measureParts(client, parts);
+  const chunks = chunkBySize(written, { measure, bytesMax, countMax: BATCH_ITEMS_MAX });
   if (batch.ordered || batch.items.length <= 1) for (const chunk of chunks) await writeChunk(target, chunk);
   else await eachLimited(chunks, inFlightMax, (chunk) => writeChunk(target, chunk));
   return refusals;
@@ -100,7 +104,7 @@ type Target = {
   readonly codes: ReadonlySet<string>;
   readonly options: RequestOptions | undefined;
   /** Indexed by item. */
-  readonly refusals: Refusals;
+  readonly refusals: (Refusal | undefined)[];
   readonly isOrdered: boolean;
 };
 
@@ -153,8 +157,7 @@ async function refuseExisting({ client, options, refusals }: Target, items: read
   const creations = items.flatMap(({ index, parts: [first] }) =>
     first?.op === 'create' && !deleted.has(first.path) ? { index, path: first.path } : [],
   );
-  const parts = creations.map(({ path }) => ({ op: 'getChildren', path }) as const);
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  const results = await readParts(client, { op: 'getChildren', paths: creations.map(({ path }) => path) }, options);
   for (const [at, { index }] of creations.entries())
     if (results[at]?.ok) refusals[index] = { code: 'node_exists', part: 0 };
   return items.filter(({ index }) => refusals[index] === undefined);
@@ -183,28 +186,6 @@ export function failedMultiPart(error: unknown): { readonly code: string; readon
   return { code: facts.code, failedPart: facts.failedPart };
 }
 
-/** Lazily splits the items into groups that fit into one multi. */
-function* splitIntoMultis<T>(
-  client: Coordination,
-  { items, toParts }: MultiWrite<T>,
-  bytesMax: number,
-): Generator<readonly Written[]> {
-  let chunk: Written[] = [];
-  let bytes = 0;
-  for (let index = 0; index < items.length; index += 1) {
-    const parts = toParts(items[index] as T);
-    const size = measureParts(client, parts);
-    if (chunk.length > 0 && (chunk.length === BATCH_ITEMS_MAX || bytes + size > bytesMax)) {
-      yield chunk;
-      chunk = [];
-      bytes = 0;
-    }
-    chunk.push({ index, parts });
-    bytes += size;
-  }
-  if (chunk.length > 0) yield chunk;
-}
-
 /** The encoded size of operations. ACLs dominate it where many identities have roles. */
 export function measureParts(client: Coordination, parts: readonly TransactionPart[]): number {
   let bytes = 0;
@@ -227,10 +208,9 @@ export function countFitting(client: Coordination, parts: readonly TransactionPa
 
 /** The longest prefix of `parts` that fits into one large multi; at least one operation. */
 export function takeFitting(client: Coordination, parts: readonly TransactionPart[]): readonly TransactionPart[] {
-  let bytes = 0;
-  const end = parts.findIndex((part) => {
-    bytes += measureParts(client, [part]);
-    return bytes > LARGE_MULTI_BYTES;
+  const [first = []] = chunkBySize(parts, {
+    measure: (part) => measureParts(client, [part]),
+    bytesMax: LARGE_MULTI_BYTES,
   });
-  return end < 0 ? parts : parts.slice(0, Math.max(1, end));
+  return first;
 }

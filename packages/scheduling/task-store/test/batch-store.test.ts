@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Coordination, ReadPart } from '@reeve/client';
 import { BatchStore, PrimaryStore, sortDecisions, TaskStore } from '@reeve/task-store';
-import { encodeAssignment, encodeBatch, encodeSpec, FIRST_ATTEMPT, Layout } from '@reeve/tasks';
+import { encodeAssignment, encodeRecord, encodeSpec, FIRST_ATTEMPT, Layout } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { ModelTree } from './model/model-tree.ts';
 
@@ -14,7 +14,7 @@ test('describe() shows a task as running while its batch is dissolved', async ()
     { op: 'create', path: layout.worker('w'), data: null },
     { op: 'create', path: layout.task(taskId), data: encodeSpec(specOf({})) },
     { op: 'create', path: layout.batchesOf('w'), data: null },
-    { op: 'create', path: batch, data: encodeBatch({ taskIds: [taskId] }) },
+    { op: 'create', path: batch, data: encodeRecord('batch', { taskIds: [taskId] }) },
   ]);
   const own = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable', batch: '1-1' });
   const leaves = [

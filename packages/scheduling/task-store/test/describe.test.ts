@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Coordination, ReadPart } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { encodeRetry, encodeSpec, encodeStatus, Layout } from '@reeve/tasks';
+import { encodeRecord, encodeSpec, encodeStatus, Layout } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { ModelTree } from './model/model-tree.ts';
 
@@ -25,7 +25,7 @@ function describeDuring(change: Parameters<ModelTree['multi']>[0]) {
 
 test('describe() has the suspension of a task that is suspended between its reads', async () => {
   const suspended = { signals: ['approve'] };
-  const data = encodeRetry({ attempts: 1, workersLost: 0, notBefore: 0, suspended });
+  const data = encodeRecord('retry', { attempts: 1, workersLost: 0, notBefore: 0, suspended });
   expect(await describeDuring([{ op: 'create', path: layout.retry(taskId), data }])).toMatchObject({
     state: 'waiting',
     retry: { suspended },

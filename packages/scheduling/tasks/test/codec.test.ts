@@ -4,8 +4,7 @@ import {
   decodeAssignment,
   decodeHistoryRecord,
   decodePrimary,
-  decodeProgress,
-  decodeRetry,
+  decodeRecord,
   decodeSpec,
   decodeStatus,
   decodeUnique,
@@ -13,10 +12,11 @@ import {
   encodeAssignment,
   encodeHistoryRecord,
   encodePrimary,
-  encodeRetry,
+  encodeRecord,
   encodeSpec,
   encodeStatus,
   encodeWorker,
+  type Records,
   SPEC_DEFAULTS,
   type TaskId,
   type TaskSpec,
@@ -86,8 +86,8 @@ describe('record codec', () => {
     [
       'retry record',
       { attempts: 2, workersLost: 1, notBefore: 7, lastError: { code: 'x', message: 'y' } },
-      encodeRetry,
-      decodeRetry,
+      (record: Records['retry']) => encodeRecord('retry', record),
+      (data: Buffer) => decodeRecord('retry', data),
     ],
     ['worker', workerOf({}), encodeWorker, decodeWorker],
     ['worker with memory', workerOf({ labels: { zone: 'a' }, memoryMb: 512 }), encodeWorker, decodeWorker],
@@ -189,9 +189,9 @@ test('decodeHistoryRecord() reads both kinds of erasure', () => {
   expect(decode({ namespace: 'a/b' })).toBeUndefined();
 });
 
-test('decodeProgress() keeps the report of each task', () => {
+test('decodeRecord() keeps the report of each task', () => {
   const tasks = { [idOf(1)]: { fraction: 0.5, note: 'half', at: 7 } };
-  expect(decodeProgress(bytes({ v: 1, tasks }))).toEqual({ tasks });
+  expect(decodeRecord('progress', bytes({ v: 1, tasks }))).toEqual({ tasks });
 });
 
 test.each([1, 3])('the record of a process with protocol %i is refused', (v) => {

@@ -3,9 +3,9 @@ import {
   type AttemptResult,
   completeAttempt,
   completeLostAttempt,
-  decodeRetry,
+  decodeRecord,
   decodeStatus,
-  encodeRetry,
+  encodeRecord,
   encodeStatus,
   FIRST_ATTEMPT,
   findRecordedAttempt,
@@ -39,7 +39,7 @@ function run(...ends: readonly (keyof typeof RESULTS | 'lose')[]) {
     const context = { now: startedAt + 10, random: () => 0, policy };
     const completion =
       end === 'lose' ? completeLostAttempt(attempt, context.now) : completeAttempt(attempt, RESULTS[end], context);
-    if (completion.kind === 'retry') retry = decodeRetry(encodeRetry(completion.record));
+    if (completion.kind === 'retry') retry = decodeRecord('retry', encodeRecord('retry', completion.record));
     else status = decodeStatus(encodeStatus(completion.status));
   }
   return { retry, status, attempts: pastAttempts({ retry, status }) };

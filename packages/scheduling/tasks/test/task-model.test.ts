@@ -6,10 +6,10 @@ import {
   buildCancellation,
   type Canceller,
   classifyWork,
-  decodeCancellation,
   decodeCanceller,
-  encodeCancellation,
+  decodeRecord,
   encodeEnd,
+  encodeRecord,
   FIRST_ATTEMPT,
   findCanceller,
   hasSensitiveSteps,
@@ -43,8 +43,8 @@ describe('decodeCanceller()', () => {
     'returns the stored canceller %s, whatever the reason says',
     (canceller) => {
       for (const [details] of requestsOfVersion11) {
-        const stored = encodeCancellation(buildCancellation(canceller, details));
-        expect(decodeCanceller(decodeCancellation(stored))).toBe(canceller);
+        const stored = encodeRecord('cancellation', buildCancellation(canceller, details));
+        expect(decodeCanceller(decodeRecord('cancellation', stored))).toBe(canceller);
       }
     },
   );

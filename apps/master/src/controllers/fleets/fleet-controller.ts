@@ -1,5 +1,5 @@
-import { type Clock, type Logger, messageOf } from '@reeve/base';
-import type { Coordination, Stat, TransactionPart } from '@reeve/client';
+import { messageOf } from '@reeve/base';
+import type { TransactionPart, Znode } from '@reeve/client';
 import {
   decodeRecord,
   desiredCount,
@@ -21,10 +21,8 @@ import {
   withAutomaticRollback,
   workerName,
 } from '@reeve/fleets';
-import type { SchedulerState } from '@reeve/scheduler';
-import { type PrimaryStore, readAll } from '@reeve/task-store';
-import type { Layout } from '@reeve/tasks';
-import type { Controller } from '../controller.ts';
+import { readAll, toNames, toZnode } from '@reeve/task-store';
+import { BaseController, type Controller, type TermParts, type Work } from '../controller.ts';
 import { DemandMeter } from './demand-meter.ts';
 import { toWorkload } from './workload.ts';
 
@@ -44,23 +42,16 @@ const RECORDS = {
 type RecordIn<Folder extends FleetFolder> = Records[(typeof RECORDS)[Folder]];
 type Known<Folder extends FleetFolder> = { readonly record: RecordIn<Folder>; readonly version: number };
 
+type Place = { readonly folder: FleetFolder; readonly name: string };
 type AllKnown = { readonly [Folder in FleetFolder]: Map<string, Known<Folder>> };
 
-export interface FleetControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-  readonly state: SchedulerState;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
+export type FleetControllerOptions = TermParts<'client' | 'layout' | 'store' | 'state' | 'clock' | 'logger'>;
 
 /** Reconciles host plans with fleet specs during a primary's term. All of its state is in the tree. */
-export class FleetController implements Controller {
-  readonly #options: FleetControllerOptions;
-  readonly #paths: FleetPaths;
-  readonly #known: AllKnown;
-  readonly #demand: DemandMeter;
+export class FleetController extends BaseController<FleetControllerOptions> implements Controller {
+  readonly #paths = new FleetPaths(this.options.layout.root);
+  readonly #known = Object.fromEntries(FLEET_FOLDERS.map((folder) => [folder, new Map()])) as AllKnown;
+  readonly #demand = new DemandMeter(this.options.state);
   /** Paths to read again. */
   readonly #changed = new Set<string>();
   /** Fleets written by a newer release. Their workers are left unchanged. */
@@ -72,14 +63,6 @@ export class FleetController implements Controller {
   #recountAt: number | undefined;
   #plannedAt = 0;
   #missing: ReadonlyMap<string, number> = new Map();
-
-  constructor(options: FleetControllerOptions) {
-    this.#options = options;
-    this.#paths = new FleetPaths(options.layout.root);
-    this.#demand = new DemandMeter(options.state);
-    const maps = FLEET_FOLDERS.map((folder) => [folder, new Map()]);
-    this.#known = Object.fromEntries(maps) as AllKnown;
-  }
 
   /** Number of workers per fleet that fit on no host. */
   get missing(): ReadonlyMap<string, number> {
@@ -100,18 +83,18 @@ export class FleetController implements Controller {
 
   changed(path: string): void {
     if (this.#paths.locate(path) !== undefined) this.#changed.add(path);
-    else if (path.startsWith(this.#options.layout.workers)) this.#isStale = true;
-    else if (path === this.#options.layout.counts && this.#dependsOnTasks)
-      this.#recountAt ??= this.#options.clock.now() + RECOUNT_MS;
+    else if (path.startsWith(this.options.layout.workers)) this.#isStale = true;
+    else if (path === this.options.layout.counts && this.#dependsOnTasks)
+      this.#recountAt ??= this.options.clock.now() + RECOUNT_MS;
   }
 
-  work(): (() => Promise<void>) | undefined {
+  work(): Work | undefined {
     if (this.#phase === 'busy') return undefined;
-    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#options.clock.now();
+    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.options.clock.now();
     const hasChanges = this.#changed.size > 0 || (this.#isStale && this.#hasWork);
     if (this.#phase === 'idle' && !isDue && !hasChanges && !this.#needsWakeUp) return;
     // A worker whose record is unread would look lost, and leave the plan.
-    if (this.#options.state.workers.hasUnread) return undefined;
+    if (this.options.state.workers.hasUnread) return undefined;
     const isNew = this.#phase === 'to load';
     this.#phase = 'busy';
     return async () => {
@@ -132,7 +115,7 @@ export class FleetController implements Controller {
   /** Whether a change of tasks can change a plan. */
   get #dependsOnTasks(): boolean {
     if (this.#known.fleets.size === 0) return false;
-    const { state, clock } = this.#options;
+    const { state, clock } = this.options;
     const states = [...this.#known['fleet-states'].values()];
     if (states.some(({ record }) => (record.kept ?? record.watch?.dropped) !== undefined)) return true;
     const current = new Set(
@@ -162,38 +145,34 @@ export class FleetController implements Controller {
 
   async #load(): Promise<void> {
     const folders = this.#paths.folders.map((path) => ({ op: 'getChildren', path }) as const);
-    const listed = await this.#options.client.multiRead(folders);
+    const listed = await this.options.client.multiRead(folders);
     for (const [at, result] of listed.entries()) {
-      const names = 'children' in result ? result.children : [];
-      for (const name of names) this.#changed.add(`${this.#paths.folders[at]}/${name}`);
+      for (const name of toNames(result)) this.#changed.add(`${this.#paths.folders[at]}/${name}`);
     }
   }
 
   async #readChanged(): Promise<void> {
     const paths = [...this.#changed];
     this.#changed.clear();
-    const found = paths.length === 0 ? [] : await readAll(this.#options.client, paths);
+    const found = await readAll(this.options.client, paths);
     for (const [at, path] of paths.entries()) {
       const place = this.#paths.locate(path);
-      const result = found[at];
+      const result = toZnode(found[at]);
       if (place === undefined) continue;
       this.#known[place.folder].delete(place.name);
       if (place.folder === 'fleets') this.#unreadable.delete(place.name);
-      if (result !== undefined && 'data' in result) this.#decode(place, result);
+      if (result !== undefined) this.#decode(place, result);
     }
   }
 
-  #decode(
-    { folder, name }: { readonly folder: FleetFolder; readonly name: string },
-    { data, stat }: { readonly data: Buffer | null; readonly stat: Pick<Stat, 'version' | 'mtime'> },
-  ): void {
+  #decode({ folder, name }: Place, { data, stat }: Znode): void {
     try {
       const read = decodeRecord(RECORDS[folder], data);
       const record = folder === 'hosts' ? toCoordinatorTime(read as RecordIn<'hosts'>, stat.mtime) : read;
       (this.#known[folder] as Map<string, unknown>).set(name, { record, version: stat.version });
     } catch (error) {
       if (folder === 'fleets') this.#unreadable.add(name);
-      this.#options.logger.warn(
+      this.options.logger.warn(
         { event: 'fleet_record_unusable', record: RECORDS[folder], name, reason: messageOf(error) },
         'cannot read a fleet record; running workers are unaffected',
       );
@@ -201,11 +180,11 @@ export class FleetController implements Controller {
   }
 
   #plan(): FleetSteps {
-    const now = this.#options.clock.now();
+    const now = this.options.clock.now();
     const { fleets, hosts, agents } = this.#known;
     const states = this.#known['fleet-states'];
     const scaled = this.#scale(now);
-    const tasks = new Map([...this.#options.state.workerLoads].map((load) => [workerName(load.worker), load.tasks]));
+    const tasks = new Map([...this.options.state.workerLoads].map((load) => [workerName(load.worker), load.tasks]));
     const steps = planHosts({
       fleets: new Map([...fleets].map(([name, { record }]) => [name, { record, state: scaled.get(name) ?? {} }])),
       unreadable: this.#unreadable,
@@ -213,7 +192,7 @@ export class FleetController implements Controller {
       agents: toRecords(agents),
       drained: new Set([...hosts].flatMap(([host, { record }]) => (isDrained(record, now) ? [host] : []))),
       tasksOf: (name) => tasks.get(name),
-      workload: toWorkload(this.#options.state, now),
+      workload: toWorkload(this.options.state, now),
       now,
     });
     this.#plannedAt = now;
@@ -241,13 +220,13 @@ export class FleetController implements Controller {
   }
 
   async #write({ plans, lost, states, back }: FleetSteps): Promise<void> {
-    const now = this.#options.clock.now();
+    const now = this.options.clock.now();
     const { hosts } = this.#known;
     const isDrainOver = (host: string) => {
       const record = hosts.get(host)?.record;
       return record !== undefined && !isDrained(record, now);
     };
-    const items: Item[] = [
+    const items: TransactionPart[] = [
       ...lost.flatMap((host) => this.#deletion('host-plans', host)),
       ...[...hosts.keys()].filter(isDrainOver).flatMap((host) => this.#deletion('hosts', host)),
       ...[...plans].map(([host, plan]) => this.#item('host-plans', host, plan)),
@@ -260,25 +239,22 @@ export class FleetController implements Controller {
         .flatMap((name) => this.#deletion('fleet-states', name)),
     ];
     if (items.length === 0) return;
-    const toParts = ({ folder, name, part }: Item) => [
-      { ...part, path: this.#paths.path(folder, name) } as TransactionPart,
-    ];
-    await this.#options.store.write({ items, toParts });
+    await this.options.store.write({ items, toParts: (part) => [part] });
     // Read everything again: rejected items have changed, and written ones have a new version.
-    for (const { folder, name } of items) this.#changed.add(this.#paths.path(folder, name));
+    for (const { path } of items) this.#changed.add(path);
   }
 
   #rollbackItem(
     name: string,
     good: Pick<FleetRevision, 'revision' | 'spec'>,
     state: RecordIn<'fleet-states'>,
-  ): readonly Item[] {
+  ): readonly TransactionPart[] {
     const known = this.#known.fleets.get(name);
     if (known === undefined) return [];
     const { revision } = latestRevision(known.record);
     const facts = { fleet: name, revision, back: good.revision, reason: state.failed?.reason };
-    this.#options.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'fleet revision failed; rolling back');
-    const at = this.#options.clock.now();
+    this.options.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'fleet revision failed; rolling back');
+    const at = this.options.clock.now();
     return [this.#item('fleets', name, withAutomaticRollback(known.record, good, { state, at }))];
   }
 
@@ -286,26 +262,16 @@ export class FleetController implements Controller {
     return this.#known['fleet-states'].get(name)?.record ?? {};
   }
 
-  #deletion(folder: FleetFolder, name: string): readonly Item[] {
+  #deletion(folder: FleetFolder, name: string): readonly TransactionPart[] {
     const version = this.#known[folder].get(name)?.version;
-    return version === undefined ? [] : [{ folder, name, part: { op: 'delete', version } }];
+    return version === undefined ? [] : [{ op: 'delete', path: this.#paths.path(folder, name), version }];
   }
 
-  #item<Folder extends FleetFolder>(folder: Folder, name: string, record: RecordIn<Folder>): Item {
+  #item<Folder extends FleetFolder>(folder: Folder, name: string, record: RecordIn<Folder>): TransactionPart {
     const known = this.#known[folder].get(name);
-    const data = encodeRecord(RECORDS[folder], record);
-    const part = known === undefined ? { op: 'create', data } : { op: 'setData', data, version: known.version };
-    return { folder, name, part: part as Item['part'] };
+    const write = { path: this.#paths.path(folder, name), data: encodeRecord(RECORDS[folder], record) };
+    return known === undefined ? { op: 'create', ...write } : { op: 'setData', ...write, version: known.version };
   }
-}
-
-interface Item {
-  readonly folder: FleetFolder;
-  readonly name: string;
-  readonly part:
-    | { readonly op: 'create'; readonly data: Buffer }
-    | { readonly op: 'setData'; readonly data: Buffer; readonly version: number }
-    | { readonly op: 'delete'; readonly version: number };
 }
 
 function toRecords<T>(known: ReadonlyMap<string, { readonly record: T }>): ReadonlyMap<string, T> {

@@ -1,5 +1,5 @@
 import { afterFinishing, decodeTicks, encodeTicks, type SchedulePaths, type TickRecord } from '@reeve/schedules';
-import { type PrimaryStore, readAll } from '@reeve/task-store';
+import { type PrimaryStore, readZnodes } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { type ReadOptions, readEndedTasks } from './schedule-context.ts';
 
@@ -40,20 +40,17 @@ export class FailureCounter {
   /** Returns the paths of the tick records that have changed meanwhile. */
   async #update(paths: readonly string[]): Promise<readonly string[]> {
     const { client, store } = this.#options;
-    const found = (await readAll(client, paths)).flatMap((result, at) => {
-      const record = 'data' in result ? tryDecode(result.data) : undefined;
-      return record && 'stat' in result ? [{ path: paths[at] as string, version: result.stat.version, record }] : [];
+    const found = (await readZnodes(client, paths)).flatMap(({ path, data, stat }) => {
+      const record = tryDecode(data);
+      return record ? { path, version: stat.version, record } : [];
     });
     const taskIds = found.flatMap(({ record }) => record.unfinished);
     const ended = await readEndedTasks(this.#options, taskIds);
     const items = found.map(({ record, ...znode }) => {
       const statuses = record.unfinished.flatMap((taskId) => ended.get(taskId) ?? []);
       const unfinished = record.unfinished.filter((taskId) => !ended.has(taskId));
-      return {
-        op: 'setData',
-        ...znode,
-        data: encodeTicks({ ...afterFinishing(record, statuses), unfinished }),
-      } as const;
+      const data = encodeTicks({ ...afterFinishing(record, statuses), unfinished });
+      return { op: 'setData', ...znode, data } as const;
     });
     const refusals = await store.write({ items, toParts: (part) => [part], skipsWhenFull: true });
     return items.filter((_, at) => refusals[at]?.code === 'bad_version').map(({ path }) => path);

@@ -1,7 +1,7 @@
-import type { Coordination } from '@reeve/client';
 import type { QueuedSchedule, StoredSchedule, TakenKey } from '@reeve/schedules';
 import { readKeys, TaskStore } from '@reeve/task-store';
-import { decideClaim, type FoundKey, type Layout, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
+import { decideClaim, type FoundKey, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
+import type { TermParts } from '../controller.ts';
 
 /** The inputs for planning ticks, besides the schedules themselves. */
 export interface ScheduleContext {
@@ -12,9 +12,7 @@ export interface ScheduleContext {
   readonly ended: ReadonlyMap<TaskId, TaskStatus>;
 }
 
-export interface ReadOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
+export interface ReadOptions extends TermParts<'client' | 'layout'> {
   readonly isUnfinished: (taskId: TaskId) => boolean;
 }
 

@@ -1,5 +1,4 @@
-import type { Clock, Logger } from '@reeve/base';
-import type { Coordination } from '@reeve/client';
+import { messageOf } from '@reeve/base';
 import type { SchedulerState } from '@reeve/scheduler';
 import type { TickCounts } from '@reeve/schedules';
 import {
@@ -8,8 +7,6 @@ import {
   buildTickSpec,
   currentProgress,
   DormantSchedules,
-  decodeSchedule,
-  decodeTicks,
   encodeTicks,
   type FoundSchedule,
   findOwnProgress,
@@ -27,10 +24,11 @@ import {
   toScheduleTick,
   withNext,
 } from '@reeve/schedules';
-import { countFitting, type PrimaryStore, readAll } from '@reeve/task-store';
-import { buildClaimedSpec, buildClaimParts, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
+import { countFitting, readAll, toZnode } from '@reeve/task-store';
+import { ScheduleStore, toStoredSchedule } from '@reeve/task-store/schedules';
+import { buildClaimedSpec, buildClaimParts, newTaskParts, type TaskId } from '@reeve/tasks';
 import type { PrimaryCount, TickResult } from '../../election/master-count.ts';
-import type { Controller } from '../controller.ts';
+import { BaseController, type Controller, type TermParts, toZnodeName, type Work } from '../controller.ts';
 import { FailureCounter } from './failure-counter.ts';
 import { findKeyHolder, listUncounted, readScheduleContext, type ScheduleContext } from './schedule-context.ts';
 import { findAlreadyCreated, type ScheduleWrite, type TickTask, toParts } from './schedule-write.ts';
@@ -57,14 +55,9 @@ const TASKS_MAX = 100;
 const FULL_RETRY_MS = 2_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-export interface ScheduleControllerOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
+export interface ScheduleControllerOptions extends TermParts<'client' | 'layout' | 'store' | 'clock' | 'logger'> {
   /** Told about the tasks submitted here, which saves reading their specs back. */
   readonly state: Pick<SchedulerState, 'specs'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
   /** Whether a task exists and has not finished. */
   readonly isUnfinished: (taskId: TaskId) => boolean;
   readonly onCount: (count: PrimaryCount) => void;
@@ -74,13 +67,12 @@ export interface ScheduleControllerOptions {
  * Submits the tasks of schedules during a primary's term. A tick is one transaction that advances the cursor and
  * creates the task if the definition is unchanged. So no crash or second primary can lose or repeat a tick.
  */
-export class ScheduleController implements Controller {
+export class ScheduleController extends BaseController<ScheduleControllerOptions> implements Controller {
   readonly followsTasks = true;
-  readonly #options: ScheduleControllerOptions;
-  readonly #paths: SchedulePaths;
+  readonly #paths = new SchedulePaths(this.options.layout.root);
   readonly #queue = new ScheduleQueue();
   readonly #dormant = new DormantSchedules();
-  readonly #failures: FailureCounter;
+  readonly #failures = new FailureCounter({ ...this.options, paths: this.#paths });
   /** Tasks to cancel because a newer run of their schedule replaces them. */
   readonly #toCancel: TaskId[] = [];
   /** Schedules whose definition must be read again. */
@@ -92,12 +84,6 @@ export class ScheduleController implements Controller {
   #isReading = false;
   #inFlight = 0;
 
-  constructor(options: ScheduleControllerOptions) {
-    this.#options = options;
-    this.#paths = new SchedulePaths(options.layout.root);
-    this.#failures = new FailureCounter({ ...options, paths: this.#paths });
-  }
-
   get dueAt(): number | undefined {
     if (this.#inFlight >= BATCHES_IN_FLIGHT) return undefined;
     const wakesAt = (this.#dormant.dueAt ?? NEVER) - WAKE_EARLY_MS;
@@ -107,21 +93,21 @@ export class ScheduleController implements Controller {
 
   get hasUrgentWork(): boolean {
     const { dueAt } = this;
-    return dueAt !== undefined && dueAt <= this.#options.clock.now();
+    return dueAt !== undefined && dueAt <= this.options.clock.now();
   }
 
   changed(path: string): void {
     const name = this.#paths.nameAt(path);
     if (name !== undefined) this.#changed.add(name);
-    else this.#wake(path.slice(path.lastIndexOf('/') + 1) as TaskId);
+    else this.#wake(toZnodeName(path) as TaskId);
   }
 
   /** Resumes the schedules that wait for this task to finish. */
   #wake(taskId: TaskId): void {
-    if (this.#queue.isAwaited(taskId) && !this.#options.isUnfinished(taskId)) this.#queue.wake(taskId);
+    if (this.#queue.isAwaited(taskId) && !this.options.isUnfinished(taskId)) this.#queue.wake(taskId);
   }
 
-  work(): (() => Promise<void>) | undefined {
+  work(): Work | undefined {
     if (!this.#isReading && (this.#loaded === undefined || this.#changed.size > 0)) {
       this.#isReading = true;
       return async () => {
@@ -130,7 +116,7 @@ export class ScheduleController implements Controller {
         this.#isReading = false;
       };
     }
-    const now = this.#options.clock.now();
+    const now = this.options.clock.now();
     const { dueAt } = this;
     if (dueAt === undefined || dueAt > now) return undefined;
     this.#inFlight += 1;
@@ -152,10 +138,8 @@ export class ScheduleController implements Controller {
   }
 
   async #listAll(): Promise<void> {
-    const folders = this.#paths.buckets('schedules').map((path) => ({ op: 'getChildren', path }) as const);
-    for (const listed of await this.#options.client.multiRead(folders)) {
-      if ('children' in listed) for (const name of listed.children) this.#changed.add(name);
-    }
+    const { client, layout } = this.options;
+    for (const name of await new ScheduleStore(client, layout).names()) this.#changed.add(name);
   }
 
   /** Reads the changed definitions and their tick records. */
@@ -164,7 +148,7 @@ export class ScheduleController implements Controller {
     this.#changed.clear();
     if (names.length === 0) return;
     const paths = names.flatMap((name) => [this.#paths.schedule(name), this.#paths.ticks(name)]);
-    const found = await readAll(this.#options.client, paths);
+    const found = await readAll(this.options.client, paths);
     for (const [at, name] of names.entries()) this.#refresh(name, [found[2 * at], found[2 * at + 1]]);
   }
 
@@ -172,39 +156,32 @@ export class ScheduleController implements Controller {
   #refresh(name: string, found: FoundSchedule): void {
     this.#dormant.delete(name);
     this.#failures.track(name);
-    const [definition] = found;
-    const mayCount =
-      definition !== undefined && 'data' in definition && definition.data?.includes('"pauseAfterFailures"');
-    if (!mayCount && this.#dormant.addUnlessDue(name, found, this.#options.clock.now())) this.#queue.delete(name);
+    const mayCount = toZnode(found[0])?.data?.includes('"pauseAfterFailures"');
+    if (!mayCount && this.#dormant.addUnlessDue(name, found, this.options.clock.now())) this.#queue.delete(name);
     else this.#activate(name, found);
   }
 
-  #activate(name: string, [definition, progress]: FoundSchedule): void {
-    if (definition === undefined || !('data' in definition)) return this.#queue.delete(name);
-    const { czxid, version, mtime } = definition.stat;
+  #activate(name: string, found: FoundSchedule): void {
     try {
-      const schedule = decodeSchedule(definition.data);
-      const ticks =
-        progress !== undefined && 'data' in progress
-          ? { ticks: { record: decodeTicks(progress.data), version: progress.stat.version } }
-          : {};
-      this.#enqueue({ schedule, czxid, version, mtime, ...ticks });
+      const stored = toStoredSchedule(found);
+      if (stored === undefined) this.#queue.delete(name);
+      else this.#enqueue(stored);
     } catch (error) {
       this.#queue.delete(name);
-      this.#reportUnusable(name, error instanceof Error ? error.message : String(error));
+      this.#reportUnusable(name, messageOf(error));
     }
   }
 
   #enqueue(stored: StoredSchedule): void {
     this.#failures.track(stored.schedule.name, listUncounted(stored));
-    const problem = this.#queue.set(stored, this.#options.clock.now());
+    const problem = this.#queue.set(stored, this.options.clock.now());
     if (problem !== undefined) this.#reportUnusable(stored.schedule.name, problem);
   }
 
   async #runBatch(now: number): Promise<void> {
     for (const { name, found } of this.#dormant.takeDue(now + WAKE_EARLY_MS, BATCH_SIZE)) this.#activate(name, found);
     const due = this.#queue.takeDue(now, BATCH_SIZE);
-    const context = await readScheduleContext(this.#options, due, now);
+    const context = await readScheduleContext(this.options, due, now);
     const writes = due.flatMap((entry) => this.#planWrite(entry, context));
     if (writes.length > 0) await this.#write(writes);
     await this.#cancel(this.#toCancel.splice(0));
@@ -223,7 +200,7 @@ export class ScheduleController implements Controller {
     const plan = planTicks({ schedule, record, next, now, tasksMax, taken: findKeyHolder(unique, found, now) });
     if (plan.clock === 'went_back') {
       const facts = { schedule: schedule.name, cursor: new Date(record.cursor).toISOString() };
-      this.#options.logger.warn(
+      this.options.logger.warn(
         { event: 'clock_went_back', ...facts },
         'the clock moved backwards; the schedule continues from the current time',
       );
@@ -235,7 +212,7 @@ export class ScheduleController implements Controller {
       if (schedule.overlap === 'replace') this.#toCancel.push(plan.waitsFor);
     }
     const made = plan.made.map((tick): TickTask => {
-      const { layout } = this.#options;
+      const { layout } = this.options;
       const taskId = tickTaskId({ name: schedule.name, czxid, at: tick.at });
       const spec = buildClaimedSpec({ spec: buildTickSpec(schedule, toScheduleTick(schedule, tick, now), now), found });
       const key = unique === undefined ? [] : buildClaimParts(layout, { taskId, spec, found });
@@ -250,7 +227,7 @@ export class ScheduleController implements Controller {
   /** How many missed runs of a schedule fit into one transaction. */
   #tasksPerWrite(schedule: Schedule, now: number): number {
     if (schedule.missed === 'latest') return 1;
-    const { client, layout } = this.#options;
+    const { client, layout } = this.options;
     const taskId = tickTaskId({ name: schedule.name, czxid: 0, at: now });
     const spec = buildTickSpec(schedule, toScheduleTick(schedule, { at: now, missed: 0 }, now), now);
     return Math.min(TASKS_MAX, countFitting(client, newTaskParts(layout, { taskId, spec })));
@@ -259,18 +236,18 @@ export class ScheduleController implements Controller {
   #pause(entry: QueuedSchedule, { failures: _, ...record }: TickRecord, paused: Pause): ScheduleWrite {
     const { schedule } = entry;
     const facts = { schedule: schedule.name, reason: paused.reason };
-    this.#options.logger.warn({ event: 'schedule_paused', ...facts }, 'schedule paused because its tasks keep failing');
+    this.options.logger.warn({ event: 'schedule_paused', ...facts }, 'schedule paused because its tasks keep failing');
     return { entry, record, made: [], paused: { ...schedule, paused } };
   }
 
   /** Returns the current tick record, without tasks that have finished since. */
   #currentRecord({ schedule, czxid, mtime, ticks }: QueuedSchedule): TickRecord {
     const record = currentProgress(schedule, { czxid, at: mtime, before: ticks?.record });
-    return { ...record, unfinished: record.unfinished.filter(this.#options.isUnfinished) };
+    return { ...record, unfinished: record.unfinished.filter(this.options.isUnfinished) };
   }
 
   async #write(writes: readonly ScheduleWrite[]): Promise<void> {
-    const { store, state } = this.#options;
+    const { store, state } = this.options;
     const tasks = writes.flatMap(({ made }) => made);
     state.specs.beginSubmit(tasks);
     const refusals = await store.write({
@@ -296,7 +273,7 @@ export class ScheduleController implements Controller {
 
   /** The cursor has not advanced, so the ticks stay due, as they do while there is no primary. */
   #postpone({ entry }: ScheduleWrite): void {
-    const { clock, logger } = this.#options;
+    const { clock, logger } = this.options;
     this.#queue.postpone(entry, clock.now() + FULL_RETRY_MS);
     if (this.#isRefused) return;
     this.#isRefused = true;
@@ -304,11 +281,11 @@ export class ScheduleController implements Controller {
   }
 
   async #cancel(taskIds: readonly TaskId[]): Promise<void> {
-    if (taskIds.length > 0) await this.#options.store.requestCancels(taskIds);
+    if (taskIds.length > 0) await this.options.store.requestCancels(taskIds);
   }
 
   #written({ entry, record, made, paused }: ScheduleWrite): void {
-    for (const count of countTicks(record, entry.ticks?.record)) this.#options.onCount(count);
+    for (const count of countTicks(record, entry.ticks?.record)) this.options.onCount(count);
     // The definition has a new version, or was read again, possibly before this write.
     if (paused !== undefined || !this.#queue.isCurrent(entry)) {
       this.#changed.add(entry.schedule.name);
@@ -319,11 +296,11 @@ export class ScheduleController implements Controller {
     if (made.length === 0) return;
     this.#isRefused = false;
     const facts = { schedule: entry.schedule.name, tasks: made.length, at: new Date(record.cursor).toISOString() };
-    this.#options.logger.debug(facts, 'submitted tasks of a schedule');
+    this.options.logger.debug(facts, 'submitted tasks of a schedule');
   }
 
   #reportUnusable(schedule: string, reason: string): void {
-    this.#options.logger.warn(
+    this.options.logger.warn(
       { event: 'schedule_unusable', schedule, reason },
       'invalid schedule; it submits no tasks until it is updated',
     );

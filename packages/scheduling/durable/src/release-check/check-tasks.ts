@@ -3,7 +3,7 @@ import type { ClientTls, Coordination } from '@reeve/client';
 import { type EncryptionOptions, type Keys, openKeyring } from '@reeve/sdk-core/encryption';
 import { ReeveError } from '@reeve/sdk-core/in-handler';
 import { BlobClient, BlobError, listFolders, readAll, toRecordResult } from '@reeve/task-store';
-import { decodeWorker, findValue, Layout, type TaskId } from '@reeve/tasks';
+import { findValue, Layout, type TaskId } from '@reeve/tasks';
 import type { CheckedTask, ReadChild } from './checked-task.ts';
 import { createChildReader } from './child-reader.ts';
 import { loadValues } from './load-values.ts';
@@ -61,7 +61,7 @@ export async function checkTasks(options: CheckTasksOptions): Promise<ReleaseRep
     client,
     workerIds.map((workerId) => layout.worker(workerId)),
   );
-  const workers = records.flatMap((record) => findValue(toRecordResult('worker', record, decodeWorker)) ?? []);
+  const workers = records.flatMap((record) => findValue(toRecordResult('worker', record)) ?? []);
   const scope = new ReleaseScope({ ...options, release, workers });
   return new Scan({ ...options, reader: new TaskReader(client, layout), scope, blobs, keys }).run();
 }

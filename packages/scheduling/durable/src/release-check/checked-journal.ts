@@ -2,7 +2,7 @@
 import { findFinalFailure, resumeJournal } from '@reeve/run-log';
 import {
   decodePage,
-  decodeStep,
+  decodeRecord,
   FamilyRecord,
   type JournalEntry,
   type JournalRecord,
@@ -48,7 +48,7 @@ export function toCheckedJournal(
     .sort((a, b) => a.stat.czxid - b.stat.czxid)
     .map(({ isEntry, data, stat }) => ({
       stat,
-      entry: isEntry && decodeStep(data),
+      entry: isEntry && decodeRecord('step', data),
       page: isEntry ? [] : decodePage(data),
     }));
   const family = new FamilyRecord(

@@ -2,7 +2,7 @@ import { GroupCommit, messageOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { decryptRecord, type Keys } from '@reeve/sdk-core/encryption';
 import { type BlobClient, readPages, toRecordResult, unwrapRecord } from '@reeve/task-store';
-import { decodeSpec, decodeStatus, type Layout, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
+import type { Layout, TaskId, TaskSpec, TaskStatus } from '@reeve/tasks';
 import type { ChildState, ReadChild } from './checked-task.ts';
 
 interface ChildSources {
@@ -22,9 +22,9 @@ export function createChildReader(sources: ChildSources): ReadChild {
   const read = async (taskId: TaskId): Promise<ChildState> => {
     const [task, end] = [layout.task(taskId), layout.status(taskId)];
     const results = await reads.add([task, end]);
-    const spec = unwrapRecord(toRecordResult('spec', results.get(task), decodeSpec));
+    const spec = unwrapRecord(toRecordResult('spec', results.get(task)));
     if (spec === undefined) return { kind: 'missing' };
-    return loadChild({ spec, status: unwrapRecord(toRecordResult('status', results.get(end), decodeStatus)) }, sources);
+    return loadChild({ spec, status: unwrapRecord(toRecordResult('status', results.get(end))) }, sources);
   };
   return (taskId) => read(taskId).catch(toUnreadable);
 }

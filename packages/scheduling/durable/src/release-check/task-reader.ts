@@ -2,10 +2,7 @@ import { type Coordination, type ReadPart, type ReadResult, readMany } from '@re
 import { BYTES_PER_READ, listFolders, readPages, runNumber, toRecordResult, unwrapRecord } from '@reeve/task-store';
 import {
   buckets,
-  decodeJournal,
   decodeRetried,
-  decodeRetry,
-  decodeSpec,
   findEntryBlob,
   findPayloadBlob,
   isTaskId,
@@ -131,9 +128,9 @@ export class TaskReader {
   #toHead(taskId: TaskId, results: readonly ReadResult[]): TaskHead | UnreadTask {
     const [task, status, retry, owner, steps, links, cancel] = results;
     if (status?.ok === true && this.#finished === 'skip') return { kind: 'gone', taskId };
-    const spec = unwrapRecord(toRecordResult('spec', task, decodeSpec));
+    const spec = unwrapRecord(toRecordResult('spec', task));
     if (spec === undefined || task === undefined || !('data' in task)) return { kind: 'gone', taskId };
-    const record = unwrapRecord(toRecordResult('journal', owner, decodeJournal));
+    const record = unwrapRecord(toRecordResult('journal', owner));
     const isOwn = record?.submittedAt === spec.submittedAt && owner !== undefined && 'data' in owner;
     const layout = this.#layout;
     return {
@@ -141,7 +138,7 @@ export class TaskReader {
       taskId,
       spec,
       run: runNumber(task.stat.version, spec),
-      retry: unwrapRecord(toRecordResult('retry', retry, decodeRetry)),
+      retry: unwrapRecord(toRecordResult('retry', retry)),
       journal: isOwn ? { record, czxid: owner.stat.czxid } : undefined,
       specZxid: task.stat.mzxid,
       retried: task.stat.version === 0 ? undefined : decodeRetried(task.data),
@@ -159,7 +156,7 @@ export class TaskReader {
     const { taskId, spec, retry, paths } = head;
     const znodes = paths.flatMap((path, at): JournalZnode[] => {
       const result = results[at];
-      unwrapRecord(toRecordResult('step', result, () => null));
+      if (!result?.ok) unwrapRecord(toRecordResult('step', result));
       const isEntry = path.startsWith(this.#layout.steps);
       return result !== undefined && 'data' in result ? [{ isEntry, data: result.data, stat: result.stat }] : [];
     });
@@ -192,7 +189,7 @@ function isMissing(result: ReadResult | undefined): boolean {
 /** @throws RecordError */
 function toChildPaths(folder: string, listing: ReadResult | undefined): readonly string[] {
   if (listing !== undefined && 'children' in listing) return listing.children.map((name) => `${folder}/${name}`);
-  unwrapRecord(toRecordResult('journal', listing, () => null));
+  unwrapRecord(toRecordResult('journal', listing));
   return [];
 }
 

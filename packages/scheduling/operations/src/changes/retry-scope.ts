@@ -14,7 +14,7 @@ import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { type IndexFilter, type LeftOutTask, TaskIdList, type TaskIndex } from '@reeve/task-index';
-import { hasBegun, OnceStore, RerunStore, readFamilyOutlines, readKeys, type TaskLog } from '@reeve/task-store';
+import { findOnceMarked, findReplaced, hasBegun, readFamilyOutlines, readKeys, type TaskLog } from '@reeve/task-store';
 import { findValue, isLatestOnly, isSuperseded, type TaskId } from '@reeve/tasks';
 import { Ancestry } from './ancestry.ts';
 import { NameTally } from './name-tally.ts';
@@ -138,7 +138,7 @@ export class RetryScope {
     // Retention deletes a succeeded child sooner than its failed parent.
     const guarded = this.#selection.includeOnce ? [] : taskIds;
     const onceParents = new Set(
-      await connection.run((client, request) => new OnceStore(client, layout).findMarked(guarded, request), { signal }),
+      await connection.run((client, request) => findOnceMarked({ client, layout }, guarded, request), { signal }),
     );
     const reasons = new Map<TaskId, Reason | undefined>();
     await this.#visit(taskIds, signal, async (log) => {
@@ -230,7 +230,7 @@ export class RetryScope {
     for (const some of chunk(taskIds, READ_MAX)) {
       const [, replaced] = await connection.run(
         (client, request) =>
-          Promise.all([client.sync(layout.root, request), new RerunStore(client, layout).findReplaced(some, request)]),
+          Promise.all([client.sync(layout.root, request), findReplaced({ client, layout }, some, request)]),
         { signal },
       );
       for (const taskId of replaced) this.#originals.add(taskId);

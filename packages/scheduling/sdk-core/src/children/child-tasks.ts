@@ -6,9 +6,9 @@ import {
   type BlobWaits,
   existAll,
   type Join,
-  JoinStore,
   type LeftWork,
   readFamilyTask,
+  recordJoins,
   withPredecessorsOf,
 } from '@reeve/task-store';
 import { childId, type Parent } from '@reeve/task-store/child-id';
@@ -113,7 +113,7 @@ export class ChildTasks {
     this.#emitter = new Emitter(this.#connection, layout);
     this.#sizes = new FamilySizes(this.#connection, root);
     this.#joins = new GroupCommit((joins) =>
-      this.#connection.run((client, request) => new JoinStore(client, layout).record(joins, request)),
+      this.#connection.run((client, request) => recordJoins({ client, layout }, joins, request)),
     );
     this.#limits = new SharedLimits(this.#connection, layout);
     this.#handles = {

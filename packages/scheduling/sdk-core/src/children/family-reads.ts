@@ -12,7 +12,7 @@ import {
   toFamily,
 } from '@reeve/task-store';
 import {
-  decodeRetry,
+  decodeRecord,
   HOST_LABEL,
   type JournalEntry,
   offers,
@@ -56,7 +56,8 @@ export function readActivity(
     const link = entries.findLast((entry) => entry.kind === 'child' && !known.has(entry.key));
     const child = link?.kind === 'child' ? await client.exists(layout.task(link.taskId), request) : undefined;
     // The primary reassigns the tasks of a lost worker without a record, and a manual retry writes only the spec.
-    const isRecorded = retry !== undefined && 'data' in retry && decodeRetry(retry.data).attempts === attempt - 1;
+    const isRecorded =
+      retry !== undefined && 'data' in retry && decodeRecord('retry', retry.data).attempts === attempt - 1;
     const end = attempt === 1 ? task.znode.stat : isRecorded ? retry.stat : undefined;
     return { ...(child && { lastSubmitAt: child.ctime }), ...(end && { lastAttemptEndedAt: end.mtime }) };
   }, untilAborted(signal));

@@ -20,7 +20,7 @@ import {
 import {
   type AttemptHolder,
   type DueChild,
-  decodeJournal,
+  decodeRecord,
   encodeFamilyRequest,
   RECORD_BYTES_MAX,
   type RecordPage,
@@ -141,7 +141,7 @@ export async function resumeDueChild(
     untilAborted(signal),
   );
   // While the journal is not cut, the handler only replays the last run to complete its undos.
-  if (child?.finishedZxid !== due.finishedZxid || decodeJournal(journal.data).run < parent.run) return;
+  if (child?.finishedZxid !== due.finishedZxid || decodeRecord('journal', journal.data).run < parent.run) return;
   await resume(session, child, { ...attempt, task });
 }
 

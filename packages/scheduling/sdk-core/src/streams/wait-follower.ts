@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions, WatchedEvent } from '@reeve/client';
 import { readOpenWaits } from '@reeve/task-store';
-import { decodeStep, type Layout, type OpenWait, type TaskId } from '@reeve/tasks';
+import { decodeRecord, type Layout, type OpenWait, type TaskId } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 
 /** Follows the open waits of a task for a reader of its events. */
@@ -57,7 +57,7 @@ export class WaitFollower {
 /** Whether the event carries a step or a sleep, which spares a read of the whole journal. */
 function isOtherEntry({ content }: WatchedEvent): boolean {
   try {
-    return content !== undefined && decodeStep(content.data).kind !== 'signal';
+    return content !== undefined && decodeRecord('step', content.data).kind !== 'signal';
   } catch {
     return false;
   }

@@ -2,8 +2,8 @@ import type { Coordination } from '@reeve/client';
 import { existAll, findCleanUpTasks, TaskStoreError, toDataRecord } from '@reeve/task-store';
 import {
   type Backlogs,
-  decodeFullness,
   decodeFullQueues,
+  decodeRecord,
   type Fullness,
   type Layout,
   type NewTask,
@@ -133,7 +133,7 @@ export class Admission {
     if (found[2]?.ok === false && found[2].code === 'no_node') await this.#requireRoot(client);
     const [namespace, queues] = found.map((result) => ('data' in result ? result.data : null));
     this.#published = {
-      namespace: namespace ? decodeFullness(namespace) : undefined,
+      namespace: namespace ? decodeRecord('fullness', namespace) : undefined,
       queues: queues ? decodeFullQueues(queues) : undefined,
     };
     this.#freshUntil = performance.now() + CACHE_MS;

@@ -1,4 +1,4 @@
-import { OnceStore, RerunStore } from '@reeve/task-store';
+import { markOnceAncestors, markReruns } from '@reeve/task-store';
 import type { Layout, NewTask, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -39,7 +39,7 @@ export class RetryMarkers {
     });
     if (reruns.length === 0) return;
     await this.#connection.run(
-      (client, request) => new RerunStore(client, this.#layout).mark(reruns, request),
+      (client, request) => markReruns({ client, layout: this.#layout }, reruns, request),
       options,
     );
   }
@@ -47,7 +47,9 @@ export class RetryMarkers {
   #markAncestors(parent: TaskId): Promise<void> {
     return this.#marking.getOrInsertComputed(parent, () =>
       this.#connection
-        .run((client, request) => new OnceStore(client, this.#layout).markAncestors(parent, 'submit', request))
+        .run((client, request) =>
+          markOnceAncestors({ client, layout: this.#layout }, { parent, occasion: 'submit' }, request),
+        )
         .finally(() => this.#marking.delete(parent)),
     );
   }

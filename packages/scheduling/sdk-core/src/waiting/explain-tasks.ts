@@ -2,7 +2,6 @@ import type { Coordination } from '@reeve/client';
 import { readAll, readOpenWaits, SignalStore, type TaskDescription, toRecordResult } from '@reeve/task-store';
 import {
   BLOB_WAIT,
-  decodeWorker,
   findValue,
   hasNestedReceivers,
   type OpenWait,
@@ -57,7 +56,7 @@ async function explainRunning(
 ): Promise<readonly WaitingReason[]> {
   if (assignment === undefined) return [];
   const [stored] = await readAll(client, [layout.worker(assignment.workerId)], request);
-  return findValue(toRecordResult('worker', stored, decodeWorker))?.awaitingBlob?.includes(taskId) ? [BLOB_WAIT] : [];
+  return findValue(toRecordResult('worker', stored))?.awaitingBlob?.includes(taskId) ? [BLOB_WAIT] : [];
 }
 
 /** Explains why each task is waiting, including causes in other tasks, such as held keys or full slots. */

@@ -3,8 +3,6 @@ import { type Coordination, type ReadResult, type RequestOptions, readMany } fro
 import { readBatchedTasks, toRecordResult } from '@reeve/task-store';
 import {
   type Bundle,
-  decodeAssignment,
-  decodePrimary,
   decodeWorker,
   findValue,
   isNotificationWorker,
@@ -109,7 +107,7 @@ export class MembershipReader {
     const calls = new Map(
       batching.map(({ worker, batched }) => {
         const own = read.get(worker.workerId) ?? [];
-        const single = own.flatMap((one) => findValue(toRecordResult('assignment', one, decodeAssignment)) ?? []);
+        const single = own.flatMap((one) => findValue(toRecordResult('assignment', one)) ?? []);
         return [worker, countCalls(batched, 1) + countCalls(single, stride)];
       }),
     );
@@ -164,7 +162,7 @@ export class MembershipReader {
   async #primaryRecord(): Promise<PrimarySummary | undefined> {
     const [znode] = await this.#read([{ op: 'getData', path: this.#layout.primary }]);
     if (znode === undefined || !('data' in znode) || znode.data === null) return undefined;
-    const record = findValue(toRecordResult('primary', znode, decodePrimary));
+    const record = findValue(toRecordResult('primary', znode));
     return record && { ...record, epoch: znode.stat.version };
   }
 
@@ -185,7 +183,7 @@ function countCalls(tasks: readonly { readonly bundle?: Bundle }[], stride: numb
 }
 
 function toMasterSummary(candidate: ReadResult, primary: PrimarySummary | undefined): readonly MasterSummary[] {
-  const record = findValue(toRecordResult('primary', candidate, decodePrimary));
+  const record = findValue(toRecordResult('primary', candidate));
   // A master with another protocol number is no part of the cluster. The other masters log it.
   if (!('data' in candidate) || record === undefined) return [];
   const { masterId, host, pid } = record;

@@ -10,15 +10,7 @@ import {
   toRecordResult,
   toSpecResult,
 } from '@reeve/task-store';
-import {
-  decodeStatus,
-  findValue,
-  type Layout,
-  type RecordResult,
-  type TaskId,
-  type TaskSpec,
-  type TaskStatus,
-} from '@reeve/tasks';
+import { findValue, type Layout, type RecordResult, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 
 interface Unread {
   readonly index: TaskIndex;
@@ -52,7 +44,7 @@ export async function readFirstTasks(
   const results = await readAll(client, paths, { ...request, bytesMax: BYTES_PER_READ });
   return new Map(
     taskIds.slice(0, results.length / 2).map((taskId, at) => {
-      const status = toRecordResult('status', results[2 * at + 1], decodeStatus);
+      const status = toRecordResult('status', results[2 * at + 1]);
       return [taskId, { ...toReadSpec(results[2 * at]), status }];
     }),
   );

@@ -2,7 +2,6 @@ import type { Coordination } from '@reeve/client';
 import { sampleOutlines, TaskStore, toRecordResult, toSpecResult } from '@reeve/task-store';
 import {
   buckets,
-  decodeStatus,
   findValue,
   type RecordResult,
   type RetryRecord,
@@ -89,7 +88,7 @@ export async function sampleStatuses(
   const paths = taskIds.map((taskId) => layout.status(taskId));
   return (await sampleOutlines(client, paths, request)).map(({ at, result, weight }) => ({
     taskId: taskIds[at] as TaskId,
-    record: findValue(toRecordResult('status', result, decodeStatus)),
+    record: findValue(toRecordResult('status', result)),
     weight,
   }));
 }

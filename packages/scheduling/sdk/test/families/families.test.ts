@@ -7,8 +7,8 @@ import type { ChildRequest } from '@reeve/sdk-core/in-handler';
 import {
   addPlainFolders,
   IdScan,
-  JoinStore,
   listAllTasks,
+  listJoiners,
   PrimaryStore,
   RetryStore,
   readFamilyTask,
@@ -22,8 +22,8 @@ import { DeletionStore } from '@reeve/task-store/families';
 import {
   bucketOf,
   encodeFamilyRequest,
-  encodeJournal,
   encodePrimary,
+  encodeRecord,
   type TaskId,
   type TaskStatus,
   toCascadeReason,
@@ -100,7 +100,10 @@ async function addJournal(taskId: TaskId): Promise<TaskId> {
   const { layout, client } = stage;
   await addPlainFolders(client, [layout.steps, `${layout.steps}/${bucketOf(taskId)}`]);
   const { submittedAt } = (await reeve.task(taskId).describe()).spec;
-  await client.create(layout.stepsOf(taskId), encodeJournal({ submittedAt, firstRun: 0, run: 0, hasSchema: false }));
+  await client.create(
+    layout.stepsOf(taskId),
+    encodeRecord('journal', { submittedAt, firstRun: 0, run: 0, hasSchema: false }),
+  );
   return taskId;
 }
 
@@ -607,7 +610,7 @@ test('a step that joins a unique task is recorded with both tasks, also after a 
   await stage.finish([holder.taskId], FAILED);
   await holder.retry({ fresh: true });
   expect(await readEntries(workflow)).toMatchObject([{ key: 'a', taskId: holder.taskId, joined: true }]);
-  const joiners = await new JoinStore(stage.client, stage.layout).listJoiners([holder.taskId]);
+  const joiners = await listJoiners(stage, [holder.taskId]);
   expect([...joiners.values()]).toEqual([[workflow]]);
 });
 

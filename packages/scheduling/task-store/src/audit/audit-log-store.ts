@@ -1,4 +1,4 @@
-import { fallBackOn, ignoreCodes } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import {
   AUDIT_INBOXES,
@@ -27,7 +27,7 @@ import {
 import { listFolders } from '../journals/journal-folders.ts';
 import { findUncopied, readAuditLists } from '../migration/audit-lists.ts';
 import { DATA_VERSION, readDataRecord } from '../migration/data-version.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readAll, toZnode } from '../reads/read-records.ts';
 import { sortInboxItems, toItemKey } from './inbox-items.ts';
 import { toSignalEntry } from './signal-entry.ts';
 
@@ -80,10 +80,8 @@ export class AuditLogStore {
       ...AUDIT_INBOXES.map((name) => ({ name, kind: 'batch' as const, path: layout.auditLog.inbox(name) })),
       ...SIGNAL_AUDIT_INBOXES.map((name) => ({ name, kind: 'signal' as const, path: layout.signalAuditInbox(name) })),
     ];
-    const listings = await listFolders(
-      this.#client,
-      inboxes.map(({ path }) => path),
-    );
+    const folders = inboxes.map(({ path }) => path);
+    const listings = await listFolders(this.#client, folders);
     return inboxes.flatMap(({ name, kind, path }, at) =>
       sortInboxItems(listings[at] ?? []).map((item) => ({
         path: `${path}/${item}`,
@@ -114,10 +112,8 @@ export class AuditLogStore {
 
   /** Returns undefined for a page that has been dropped. A page may have grown since its index was read. */
   async readPages(pages: readonly AuditPage[]): Promise<readonly (readonly AuditEntry[] | undefined)[]> {
-    const results = await readAll(
-      this.#client,
-      pages.map(({ name }) => this.#layout.auditLog.page(name)),
-    );
+    const paths = pages.map(({ name }) => this.#layout.auditLog.page(name));
+    const results = await readAll(this.#client, paths);
     return results.map((result) => ('data' in result ? decodeAuditEntries(result.data) : undefined));
   }
 
@@ -171,8 +167,7 @@ export class AuditLogStore {
     return names.flatMap((name, at): TransactionPart[] => {
       const [path, exists] = [page(name), results[at]?.ok === true];
       if (!kept.has(name)) return exists ? [{ op: 'delete', path }] : [];
-      const stored = results[at];
-      const start = (old.has(name) && stored !== undefined && 'data' in stored && stored.data) || Buffer.alloc(0);
+      const start = (old.has(name) && toZnode(results[at])?.data) || Buffer.alloc(0);
       const data = Buffer.concat([start, plan.appended.get(name) as Buffer]);
       return [exists ? { op: 'setData', path, data } : { op: 'create', path, data }];
     });
@@ -181,10 +176,8 @@ export class AuditLogStore {
   async #readArchived() {
     const hasHistory = (await this.#client.exists(new HistoryLayout(this.#layout.root).cursor)) !== undefined;
     if (!hasHistory) return 'all';
-    const { data } = await this.#client
-      .getData(this.#layout.auditLog.archived)
-      .catch(fallBackOn('no_node', { data: null }));
-    return decodeAuditCursor(data);
+    const znode = await this.#client.getData(this.#layout.auditLog.archived).catch(ignoreCodes('no_node'));
+    return decodeAuditCursor(znode?.data ?? null);
   }
 
   async #readItems(wanted: readonly InboxItem[], bytesMax = Number.POSITIVE_INFINITY): Promise<AuditBacklog> {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { codeOf, ignoreCodes, type Logger, messageOf, silent } from '@reeve/base';
+import { codeOf, GroupCommit, ignoreCodes, type Logger, messageOf, silent } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
@@ -34,9 +34,8 @@ export class AuditWriter {
   readonly #tally = new AuditTally(this.id);
   /** How many more batches each inbox takes before its size is read again. */
   readonly #allowances = new Map<AuditInbox, number>();
-  /** The write in flight, and the next one, which includes every entry that is added before it starts. */
-  #writing: Promise<void> = Promise.resolve();
-  #next: Promise<void> | undefined;
+  /** Each write includes every entry that is added before it starts. */
+  readonly #writes = new GroupCommit<never, void>(() => this.#writeAll());
   #timer: { readonly handle: NodeJS.Timeout; readonly delayMs: number } | undefined;
   #countsAreDue = false;
   #isFailing = false;
@@ -54,7 +53,7 @@ export class AuditWriter {
   async add(event: AuditEvent): Promise<void> {
     const { category, times } = this.#tally.add(event, Date.now());
     if (isCounted(category)) this.#writeAfter(times > (event.times ?? 1) ? RECOUNT_MS : SOON_MS);
-    else await withTimeout(this.#write(), WAIT_MS_MAX);
+    else await withTimeout(this.#writes.add([]), WAIT_MS_MAX);
   }
 
   /** Makes a last attempt, and returns whether everything is stored. */
@@ -62,7 +61,7 @@ export class AuditWriter {
     this.#isClosed = true;
     clearTimeout(this.#timer?.handle);
     this.#countsAreDue = true;
-    if (!this.#tally.isEmpty) await withTimeout(this.#write(), WAIT_MS_MAX);
+    if (!this.#tally.isEmpty) await withTimeout(this.#writes.add([]), WAIT_MS_MAX);
     return this.#tally.isEmpty;
   }
 
@@ -72,18 +71,9 @@ export class AuditWriter {
     const onDue = () => {
       this.#timer = undefined;
       this.#countsAreDue = true;
-      void this.#write();
+      void this.#writes.add([]);
     };
     this.#timer = { handle: setTimeout(onDue, delayMs).unref(), delayMs };
-  }
-
-  #write(): Promise<void> {
-    this.#next ??= this.#writing.then(() => {
-      this.#next = undefined;
-      return this.#writeAll();
-    });
-    this.#writing = this.#next;
-    return this.#next;
   }
 
   async #writeAll(): Promise<void> {

@@ -2,7 +2,7 @@ import { fallBackOn, ignoreCodes, tryParseJson } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { Layout } from '@reeve/tasks';
 import { addPlainFolders } from '../cluster/initialise.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readZnodes } from '../reads/read-records.ts';
 
 export interface ConsoleMark {
   readonly id: string;
@@ -55,20 +55,10 @@ export class ConsoleMarks {
   async list(): Promise<readonly ConsoleMark[]> {
     const { consoles } = this.#layout.auditLog;
     const ids = await this.#client.getChildren(consoles).catch(fallBackOn('no_node', []));
-    const results = await readAll(
-      this.#client,
-      ids.map((id) => `${consoles}/${id}`),
-    );
-    return results.flatMap((result, at) => {
-      if (!('data' in result)) return [];
-      const [id, host] = [ids[at] as string, String(Object(tryParseJson(result.data)).host)];
-      return {
-        id,
-        path: `${consoles}/${id}`,
-        host,
-        isConnected: result.stat.numChildren > 0,
-        confirmedAt: result.stat.mtime,
-      };
+    const paths = ids.map((id) => `${consoles}/${id}`);
+    return (await readZnodes(this.#client, paths)).map(({ path, at, data, stat }) => {
+      const host = String(Object(tryParseJson(data)).host);
+      return { id: ids[at] as string, path, host, isConnected: stat.numChildren > 0, confirmedAt: stat.mtime };
     });
   }
 }

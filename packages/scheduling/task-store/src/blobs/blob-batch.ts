@@ -1,5 +1,6 @@
 /* The body of a batch of uploads: a line of JSON with the task, size and hash of each value, and then the values. */
 
+import { tryParseJson } from '@reeve/base';
 import { hashBlob } from './blob-protocol.ts';
 
 export const BATCH_VALUES_MAX = 128;
@@ -23,12 +24,7 @@ export function encodeBatch(values: readonly BlobValue[]): Buffer {
 /** Returns undefined unless the body has exactly the announced values. They are views of the body. */
 export function decodeBatch(body: Buffer): readonly BlobValue[] | undefined {
   let at = body.indexOf('\n') + 1;
-  let entries: unknown;
-  try {
-    entries = JSON.parse(body.toString('utf8', 0, at));
-  } catch {
-    return undefined;
-  }
+  const entries = tryParseJson(body.subarray(0, at));
   if (!Array.isArray(entries) || entries.length === 0 || entries.length > BATCH_VALUES_MAX) return undefined;
   const values: BlobValue[] = [];
   for (const entry of entries) {

@@ -1,9 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import {
   type BlobReference,
-  decodeCheckpoint,
   decodeFamilyRequest,
-  decodeStatus,
   findEntryBlob,
   findPayloadBlob,
   hasNestedReceivers,
@@ -12,11 +10,12 @@ import {
   RecordError,
   type TaskId,
 } from '@reeve/tasks';
-import { type FamilyTask, readFamilyOutlines, type Target } from '../families/family-task.ts';
+import { type FamilyTask, readFamilyOutlines } from '../families/family-task.ts';
 import { readStoredRecord } from '../families/record-pages.ts';
 import { readJournal } from '../journals/read-journal.ts';
 import { readOutlines } from '../reads/read-pages.ts';
-import { toRecordResult, toSpecResult, unwrapRecord } from '../reads/read-records.ts';
+import { toRecordResult, toSpecResult, toZnode, unwrapRecord } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { SignalStore } from '../waits/signal-store.ts';
 
 /** Returns all references of each task that is in the tree. `unreadable`: the task may refer to any blob. */
@@ -39,7 +38,7 @@ export async function readBlobReferences(
   const found = new Map<TaskId, readonly BlobReference[] | 'unreadable'>();
   for (const [at, taskId] of taskIds.entries()) {
     const [stored, task, status, checkpoint, ...folders] = results.slice(6 * at, 6 * at + 6);
-    const request = stored !== undefined && 'data' in stored ? decodeFamilyRequest(stored.data) : undefined;
+    const request = decodeFamilyRequest(toZnode(stored)?.data ?? null);
     try {
       const spec = unwrapRecord(toSpecResult(task));
       if (spec === undefined) continue;
@@ -48,8 +47,8 @@ export async function readBlobReferences(
       const references = [
         request?.do === 'restart' ? request.payloadBlob : undefined,
         findPayloadBlob(spec.work),
-        unwrapRecord(toRecordResult('status', status, decodeStatus))?.resultBlob,
-        unwrapRecord(toRecordResult('checkpoint', checkpoint, decodeCheckpoint))?.stateBlob,
+        unwrapRecord(toRecordResult('status', status))?.resultBlob,
+        unwrapRecord(toRecordResult('checkpoint', checkpoint))?.stateBlob,
       ].filter((blob) => blob !== undefined);
       found.set(taskId, journals === 'unreadable' ? journals : [...references, ...journals]);
     } catch (error) {

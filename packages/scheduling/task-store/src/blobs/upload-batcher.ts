@@ -2,7 +2,7 @@ import { deferred } from '@reeve/base';
 import { onAbort } from '@reeve/base/signals';
 import { BATCH_BYTES_MAX, BATCH_VALUES_MAX, type BlobValue, encodeBatch } from './blob-batch.ts';
 import type { BlobEndpoint } from './blob-endpoint.ts';
-import { BLOB_STATUS, toUnavailableError } from './blob-protocol.ts';
+import { toUnavailableError } from './blob-protocol.ts';
 import type { ByteBudget } from './byte-budget.ts';
 
 interface Member {
@@ -88,13 +88,13 @@ export class UploadBatcher {
     }
   }
 
-  /** Lacks the id of a value that history has declined, and all ids if history takes no batches. */
+  /** Lacks the id of a value that history has declined. */
   async #request(values: readonly BlobValue[], signal: AbortSignal): Promise<readonly string[]> {
     const [first] = values;
     if (first === undefined) return [];
     if (values.length === 1) return [await uploadAlone(this.#endpoint, first, signal)];
-    const { status, body } = await this.#endpoint.send({ do: 'putAll', data: encodeBatch(values) }, signal);
-    return status === BLOB_STATUS.ok ? body.toString().split('\n') : [];
+    const { body } = await this.#endpoint.send({ do: 'putAll', data: encodeBatch(values) }, signal);
+    return body.toString().split('\n');
   }
 }
 

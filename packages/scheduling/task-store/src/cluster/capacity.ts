@@ -3,7 +3,7 @@
  * accepts writes until its heap is full, so there Reeve has it count the cluster's bytes, and its clients refuse (ADR 47).
  */
 
-import { codeOf, fallBackOn } from '@reeve/base';
+import { fallBackOn, ignoreCodes } from '@reeve/base';
 import { MEBIBYTE } from '@reeve/base/units';
 import { type RankedWrite, rankWrite, type WritePriority } from '@reeve/base/write-priority';
 import {
@@ -17,6 +17,7 @@ import {
   ZNODE_HEAP_BYTES,
 } from '@reeve/client';
 import { BUCKET_FOLDERS, JOURNAL_FOLDERS, namespaceAt, namespacesFolder } from '@reeve/tasks';
+import { toNames, toZnode } from '../reads/read-records.ts';
 import { FEATURES_PATH } from './server-features.ts';
 import {
   addQuotas,
@@ -84,8 +85,7 @@ export async function readCapacity(client: QuotaReader, root: string, options?: 
     ...folders.map(toStatsRead),
   ]);
   if (stated?.ok || features?.ok) return { server: 'reeve', capacityBytes: parseBytes(stated) ?? Infinity };
-  const inner =
-    listing !== undefined && 'children' in listing ? listing.children.map((name) => `${namespaces}/${name}`) : [];
+  const inner = toNames(listing).map((name) => `${namespaces}/${name}`);
   if (inner.length > 0) results.push(...(await read(inner.map(toStatsRead))));
   const stats = new Map([...folders, ...inner].map((folder, at) => [folder, parseStats(results[at])]));
   let usedBytes = 0;
@@ -93,12 +93,8 @@ export async function readCapacity(client: QuotaReader, root: string, options?: 
   const isCounted = listCountedPaths(root).every((path) =>
     listQuotaFolders(client, path).some((folder) => stats.get(folder) !== undefined),
   );
-  return {
-    server: 'zookeeper',
-    capacityBytes: parseBytes(configured) ?? ZOOKEEPER_CAPACITY_BYTES,
-    usedBytes,
-    isCounted,
-  };
+  const capacityBytes = parseBytes(configured) ?? ZOOKEEPER_CAPACITY_BYTES;
+  return { server: 'zookeeper', capacityBytes, usedBytes, isCounted };
 }
 
 /**
@@ -115,12 +111,8 @@ export async function startCounting(client: Coordination, root: string, options?
 /** Sets the capacity of a cluster on ZooKeeper. Its root must exist, and the client must apply the roles of that root. */
 export async function setZooKeeperCapacity(client: Coordination, root: string, bytes: number): Promise<void> {
   const [path, data] = [toSettingPath(root), Buffer.from(String(bytes))];
-  try {
-    await client.create(path, data);
-  } catch (error) {
-    if (codeOf(error) !== 'node_exists') throw error;
-    await client.setData(path, data);
-  }
+  const created = await client.create(path, data).catch(ignoreCodes('node_exists'));
+  if (created === undefined) await client.setData(path, data);
 }
 
 /** Returns the `writeLimit` for a client of the cluster that has the namespace at `root`. */
@@ -158,5 +150,5 @@ function listCountedPaths(root: string): readonly string[] {
 }
 
 function parseBytes(result: ReadResult | undefined): number | undefined {
-  return (result !== undefined && 'data' in result && Number(String(result.data))) || undefined;
+  return Number(String(toZnode(result)?.data)) || undefined;
 }

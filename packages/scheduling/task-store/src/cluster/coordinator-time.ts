@@ -1,4 +1,4 @@
-import { codeOf } from '@reeve/base';
+import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 
 /** A reading is not used for longer, because the clocks drift and the leader may change. */
@@ -43,12 +43,6 @@ async function readTime(client: Coordination, parent: string, options?: RequestO
     { op: 'create', path, mode: 'container' },
     { op: 'delete', path },
   ] as const;
-  try {
-    const [created] = await client.multi(parts, options);
-    return created?.stat?.ctime ?? 0;
-  } catch (error) {
-    // The key has been cleaned up since it was read.
-    if (codeOf(error) === 'no_node') return undefined;
-    throw error;
-  }
+  // The key may have been cleaned up since it was read.
+  return client.multi(parts, options).then(([created]) => created?.stat?.ctime ?? 0, ignoreCodes('no_node'));
 }

@@ -3,6 +3,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
 import { DATA_VERSION, encodeDataRecord, readDataRecord, requireCurrentData } from '../migration/data-version.ts';
 import { failedMultiPart, takeFitting } from '../multi-write.ts';
+import { isMissing } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { startCounting } from './capacity.ts';
 
@@ -39,10 +40,8 @@ async function createWithRoot(
 ): Promise<void> {
   await refuseLostNamespace(client, layout, options);
   try {
-    await createMissing(client, [...ancestors(layout.root), ...folders], {
-      ...options,
-      versionPath: layout.dataVersion,
-    });
+    const paths = [...ancestors(layout.root), ...folders];
+    await createMissing(client, paths, { ...options, versionPath: layout.dataVersion });
   } catch (error) {
     const facts = error instanceof TaskStoreError ? error.facts : undefined;
     if (facts?.code !== 'not_initialisable' || facts.reason !== 'invalid_acl' || facts.path !== layout.root)
@@ -104,7 +103,7 @@ export async function addFolders(client: Coordination, folders: readonly string[
 
 /** Creates missing folders that have no buckets. */
 export async function addPlainFolders(client: Coordination, folders: readonly string[]): Promise<void> {
-  await createMissing(client, await findMissing(client, folders, undefined));
+  await createMissing(client, await findMissing(client, folders));
 }
 
 function withBuckets(folder: string): readonly string[] {
@@ -134,29 +133,16 @@ async function createMissing(
       const facts = failedMultiPart(error);
       if (facts === undefined) throw error;
       if (facts.code === 'node_exists') continue;
-      throw new TaskStoreError({
-        code: 'not_initialisable',
-        path: missing[facts.failedPart] as string,
-        reason: facts.code,
-      });
+      const path = missing[facts.failedPart] as string;
+      throw new TaskStoreError({ code: 'not_initialisable', path, reason: facts.code });
     }
   }
 }
 
-async function findMissing(
-  client: Coordination,
-  paths: readonly string[],
-  options: RequestOptions | undefined,
-): Promise<readonly string[]> {
-  const found = await client.multiRead(
-    paths.map((path) => ({ op: 'getData', path })),
-    options,
-  );
-
-  return paths.filter((_, at) => {
-    const result = found[at];
-    return result?.ok === false && result.code === 'no_node';
-  });
+async function findMissing(client: Coordination, paths: readonly string[], options?: RequestOptions) {
+  const parts = paths.map((path) => ({ op: 'getData', path }) as const);
+  const found = await client.multiRead(parts, options);
+  return paths.filter((_, at) => isMissing(found[at]));
 }
 
 /** `/a/b` gives `/a` and `/a/b`. */

@@ -1,5 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { decodeHistoryRecord, decodeNamespace, Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
+import { decodeHistoryRecord, decodeRecord, Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
+import { readZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { parseStats, toQuotaFolder, toStatsRead } from './znode-quotas.ts';
 
@@ -11,7 +12,7 @@ export async function readBounds(
 ): Promise<NamespaceBounds> {
   if (namespaceAt(root) === undefined) return {};
   const { data } = await client.getData(root, options);
-  return data === null ? {} : (decodeNamespace(data).bounds ?? {});
+  return data === null ? {} : (decodeRecord('namespace', data).bounds ?? {});
 }
 
 /** Rejects a new worker if the namespace is at its worker bound. @throws TaskStoreError `namespace_full` */
@@ -24,11 +25,11 @@ export async function requireRoomForWorker(client: Coordination, layout: Layout)
 
 /** Returns the bytes below a root and in its blobs, or undefined if the coordinators do not count them. */
 export async function countedBytes(client: Coordination, root: string): Promise<number | undefined> {
-  const [[stats], [blobs]] = await Promise.all([
+  const [[stats], blobs] = await Promise.all([
     client.multiRead([toStatsRead(toQuotaFolder(client, root))], { ignoreChroot: true }),
-    client.multiRead([{ op: 'getData', path: new Layout(root).blobs }]),
+    readZnode(client, new Layout(root).blobs),
   ]);
-  const stored = blobs !== undefined && 'data' in blobs ? decodeHistoryRecord('blobs', blobs.data) : undefined;
+  const stored = blobs && decodeHistoryRecord('blobs', blobs.data);
   const bytes = parseStats(stats)?.bytes;
   return bytes === undefined ? undefined : bytes + (stored?.bytes ?? 0);
 }

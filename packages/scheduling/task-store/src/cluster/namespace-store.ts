@@ -1,8 +1,8 @@
-import { codeOf, ignoreCodes } from '@reeve/base';
-import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { chunk, fallBackOn, ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import {
-  decodeNamespace,
-  encodeNamespace,
+  decodeRecord,
+  encodeRecord,
   Layout,
   NAMESPACE_DEFAULT,
   type NamespaceBounds,
@@ -12,7 +12,7 @@ import {
 } from '@reeve/tasks';
 import { DATA_VERSION, encodeDataRecord } from '../migration/data-version.ts';
 import { failedMultiPart } from '../multi-write.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readAll, toZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { startCounting } from './capacity.ts';
 import { addPlainFolders, initialise, listRequiredFolders } from './initialise.ts';
@@ -31,18 +31,6 @@ export type BoundsChange = { readonly [Bound in keyof NamespaceBounds]: number |
 
 export const IN_USE: NamespaceRecord = { phase: 'in_use' };
 
-/** The result of reading a znode that may be a namespace. */
-interface Found {
-  readonly own: Extract<ReadResult, { readonly data: Buffer | null }>;
-  /** Whether it has the folder that is created last and deleted last. */
-  readonly isComplete: boolean;
-}
-
-/** Folders alone make no namespace. An interrupted creation leaves some, and so may a lock held during a deletion. */
-function isNamespace(found: Found | undefined): boolean {
-  return found !== undefined && (found.isComplete || found.own.data !== null);
-}
-
 /** Stores namespaces. Each is its own root znode, whose data holds its record. */
 export class NamespaceStore {
   readonly #client: Coordination;
@@ -59,33 +47,32 @@ export class NamespaceStore {
   async names(): Promise<readonly string[]> {
     const children = await this.candidates();
     const found = await this.#readSome(children);
-    return [NAMESPACE_DEFAULT, ...children.filter((_, at) => isNamespace(found[at]))];
+    return [NAMESPACE_DEFAULT, ...children.filter((_, at) => found[at] !== undefined)];
   }
 
   /** Lists the names that have a root znode, also those that are unreadable or no namespace yet, but not the default. */
   async candidates(): Promise<readonly string[]> {
-    return (await this.#children()).filter((name) => name !== NAMESPACE_DEFAULT).toSorted();
+    const names = await this.#client
+      .getChildren(namespacesFolder(this.#root), this.#options)
+      .catch(fallBackOn('no_node', []));
+    return names.filter((name) => name !== NAMESPACE_DEFAULT).toSorted();
   }
 
   /** Reads a namespace. Returns undefined if it does not exist. */
   async read(name: string): Promise<StoredNamespace | undefined> {
     if (name === NAMESPACE_DEFAULT) return { name, record: IN_USE, version: 0 };
     const [found] = await this.#readSome([name]);
-    if (found === undefined || !isNamespace(found)) return undefined;
-    const { data, stat } = found.own;
-    return {
-      name,
-      record: data === null ? IN_USE : decodeNamespace(data),
-      createdAt: stat.ctime,
-      version: stat.version,
-    };
+    if (found === undefined) return undefined;
+    const record = found.data === null ? IN_USE : decodeRecord('namespace', found.data);
+    return { name, record, createdAt: found.stat.ctime, version: found.stat.version };
   }
 
   /** Reads a namespace. @throws TaskStoreError `namespace_unknown` */
   async known(name: string): Promise<StoredNamespace> {
     const found = await this.read(name);
     if (found !== undefined) return found;
-    await this.#requireReadable(name);
+    // An inaccessible namespace looks like a missing one, but this read then throws `no_auth`.
+    await this.#client.getData(this.#namespacePath(name), this.#options).catch(ignoreCodes('no_node'));
     throw new TaskStoreError({ code: 'namespace_unknown', namespace: name, known: await this.names() });
   }
 
@@ -103,20 +90,18 @@ export class NamespaceStore {
   async create(name: string, furnish?: () => Promise<void>): Promise<'created' | 'exists'> {
     if ((await this.read(name)) !== undefined) return 'exists';
     await initialise(this.#client, new Layout(this.#root), this.#options);
-    await this.#makeFolder();
+    await this.#client.create(namespacesFolder(this.#root), null, this.#options).catch(ignoreCodes('node_exists'));
     const layout = new Layout(this.#namespacePath(name));
     const { root, primary } = layout;
     const isFirst = await this.#createUnlessExists(root, []);
     if (!isFirst && (await this.read(name)) !== undefined) return 'exists';
     await furnish?.();
-    await addPlainFolders(
-      this.#client,
-      listRequiredFolders(layout).filter((folder) => folder !== primary),
-    );
+    const folders = listRequiredFolders(layout).filter((folder) => folder !== primary);
+    await addPlainFolders(this.#client, folders);
     await startCounting(this.#client, root, this.#options);
     const isCreated = await this.#createUnlessExists(primary, [
       { op: 'create', path: layout.dataVersion, data: encodeDataRecord({ version: DATA_VERSION }) },
-      { op: 'setData', path: root, data: encodeNamespace(IN_USE) },
+      { op: 'setData', path: root, data: encodeRecord('namespace', IN_USE) },
       // Masters and history watch this folder for new namespaces.
       { op: 'setData', path: namespacesFolder(this.#root), data: null },
     ]);
@@ -125,14 +110,9 @@ export class NamespaceStore {
 
   /** Replaces a namespace's record if it is unchanged since it was read. */
   async write({ name, version }: StoredNamespace, record: NamespaceRecord): Promise<'written' | 'changed_meanwhile'> {
-    try {
-      await this.#client.setData(this.#namespacePath(name), encodeNamespace(record), { ...this.#options, version });
-      return 'written';
-    } catch (error) {
-      const code = codeOf(error);
-      if (code === 'bad_version' || code === 'no_node') return 'changed_meanwhile';
-      throw error;
-    }
+    const data = encodeRecord('namespace', record);
+    const written = this.#client.setData(this.#namespacePath(name), data, { ...this.#options, version });
+    return (await written.catch(ignoreCodes('bad_version', 'no_node'))) === undefined ? 'changed_meanwhile' : 'written';
   }
 
   /** Records that a namespace has inherited its roles. */
@@ -179,32 +159,14 @@ export class NamespaceStore {
     }
   }
 
-  async #children(): Promise<readonly string[]> {
-    try {
-      return await this.#client.getChildren(namespacesFolder(this.#root), this.#options);
-    } catch (error) {
-      if (codeOf(error) !== 'no_node') throw error;
-      return [];
-    }
-  }
-
-  async #readSome(names: readonly string[]): Promise<readonly (Found | undefined)[]> {
+  /**
+   * Returns the root znode of each namespace that has a record, or the folder that is created last and deleted last. Other
+   * folders make no namespace. An interrupted creation leaves some, and so may a lock held during a deletion.
+   */
+  async #readSome(names: readonly string[]): Promise<readonly (Znode | undefined)[]> {
     const paths = names.flatMap((name) => [this.#namespacePath(name), new Layout(this.#namespacePath(name)).primary]);
-    const results = await readAll(this.#client, paths, this.#options);
-    return names.map((_, at) => {
-      const [own, primary] = [results[2 * at], results[2 * at + 1]];
-      if (own === undefined || !('data' in own)) return undefined;
-      return { own, isComplete: primary !== undefined && 'data' in primary };
-    });
-  }
-
-  /** An inaccessible namespace looks like a missing one, so check. @throws ClientError `no_auth` */
-  async #requireReadable(name: string): Promise<void> {
-    await this.#client.getData(this.#namespacePath(name), this.#options).catch(ignoreCodes('no_node'));
-  }
-
-  async #makeFolder(): Promise<void> {
-    await this.#client.create(namespacesFolder(this.#root), null, this.#options).catch(ignoreCodes('node_exists'));
+    const znodes = (await readAll(this.#client, paths, this.#options)).map(toZnode);
+    return chunk(znodes, 2).map(([own, primary]) => (primary !== undefined || own?.data !== null ? own : undefined));
   }
 
   #namespacePath(name: string): string {

@@ -1,15 +1,8 @@
-import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import {
-  decodeOutboxZnode,
-  decodeUnique,
-  findValue,
-  type Layout,
-  type OutboxState,
-  type TaskId,
-  toOutboxPaths,
-} from '@reeve/tasks';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { decodeOutboxZnode, type Layout, type OutboxState, type TaskId, toOutboxPaths } from '@reeve/tasks';
 import { listFolders } from '../journals/journal-folders.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { findRecord, readAll, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 
 /** Reads what the relays of a namespace have reported, by name. */
 export async function readOutboxes(
@@ -21,7 +14,7 @@ export async function readOutboxes(
   if (listed.length === 0) return [];
   const names = listed.toSorted();
   const paths = names.map((name) => toOutboxPaths(layout, name)).flatMap((one) => [one.lease, one.report, one.failure]);
-  const found = (await readAll(client, paths, options)).map(toData);
+  const found = (await readAll(client, paths, options)).map((result) => toZnode(result)?.data);
   return names.map((name, at) => ({
     name,
     relay: found[3 * at]?.toString(),
@@ -32,15 +25,11 @@ export async function readOutboxes(
 
 /** Returns, for the id of each outbox row, the task that it has joined instead of creating its own. */
 export async function readOutboxJoins(
-  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  { client, layout }: Target,
   rowIds: readonly TaskId[],
   options?: RequestOptions,
 ): Promise<readonly (TaskId | undefined)[]> {
   const paths = rowIds.map((rowId) => layout.outboxJoin(rowId));
   const results = await readAll(client, paths, options);
-  return results.map((result) => findValue(toRecordResult('unique', result, decodeUnique))?.taskId);
-}
-
-function toData(result: ReadResult): Buffer | null {
-  return 'data' in result ? result.data : null;
+  return results.map((result) => findRecord('unique', result)?.taskId);
 }

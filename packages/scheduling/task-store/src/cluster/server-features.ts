@@ -1,4 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
+import { toZnode } from '../reads/read-records.ts';
 
 /** Only Reeve's coordinators have it. Each line is a feature. */
 export const FEATURES_PATH = '/zookeeper/features';
@@ -10,5 +11,5 @@ export async function hasServerFeature(
   options?: RequestOptions,
 ): Promise<boolean> {
   const [found] = await client.multiRead([{ op: 'getData', path: FEATURES_PATH }], { ...options, ignoreChroot: true });
-  return found !== undefined && 'data' in found && String(found.data).split('\n').includes(feature);
+  return String(toZnode(found)?.data).split('\n').includes(feature);
 }

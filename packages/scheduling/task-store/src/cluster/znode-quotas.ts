@@ -3,8 +3,9 @@
  * bytes below its path. The paths in that tree include the chroot.
  */
 
-import { codeOf } from '@reeve/base';
-import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { ignoreCodes } from '@reeve/base';
+import type { Coordination, ReadPart, ReadResult, RequestOptions } from '@reeve/client';
+import { isMissing, toZnode } from '../reads/read-records.ts';
 
 const QUOTAS = '/zookeeper/quota';
 const LIMITS = 'zookeeper_limits';
@@ -36,8 +37,7 @@ export function toStatsRead(folder: string): ReadPart {
 
 /** Returns undefined if there is no readable quota. */
 export function parseStats(result: ReadResult | undefined): QuotaStats | undefined {
-  const text = result !== undefined && 'data' in result ? String(result.data) : '';
-  const [, znodes, bytes] = /count=(\d+),bytes=(\d+)/.exec(text) ?? [];
+  const [, znodes, bytes] = /count=(\d+),bytes=(\d+)/.exec(String(toZnode(result)?.data)) ?? [];
   return bytes === undefined ? undefined : { znodes: Number(znodes), bytes: Number(bytes) };
 }
 
@@ -45,9 +45,7 @@ export function parseStats(result: ReadResult | undefined): QuotaStats | undefin
 export async function mayHaveHardQuota(client: QuotaReader, path: string, options?: RequestOptions): Promise<boolean> {
   const limits = listQuotaFolders(client, path).map((folder) => `${folder}/${LIMITS}`);
   const found = await readFromServerRoot(client, limits, options);
-  return found.some((result) =>
-    result.ok ? 'data' in result && /HardLimit=\d/.test(String(result.data)) : result.code !== 'no_node',
-  );
+  return found.some((result) => ('data' in result ? /HardLimit=\d/.test(String(result.data)) : !isMissing(result)));
 }
 
 /** Gives each path a quota without a limit, unless it has one. */
@@ -65,10 +63,10 @@ export function addQuotas(client: Coordination, paths: readonly string[], option
 export async function removeQuota(client: Coordination, path: string): Promise<void> {
   const folder = toQuotaFolder(client, path);
   for (const znode of [`${folder}/${STATS}`, `${folder}/${LIMITS}`, folder]) {
-    await client.multi([{ op: 'delete', path: znode }], { ignoreChroot: true }).catch((error: unknown) => {
-      // An operator may have set a quota below it.
-      if (codeOf(error) !== 'no_node' && codeOf(error) !== 'not_empty') throw error;
-    });
+    // An operator may have set a quota below it.
+    await client
+      .multi([{ op: 'delete', path: znode }], { ignoreChroot: true })
+      .catch(ignoreCodes('no_node', 'not_empty'));
   }
 }
 
@@ -80,16 +78,11 @@ async function createMissing(
 ): Promise<void> {
   for (;;) {
     const found = await readFromServerRoot(client, [...znodes.keys()], options);
-    const parts = [...znodes].flatMap(([path, data], at): TransactionPart[] => {
-      const result = found[at];
-      return result?.ok === false && result.code === 'no_node' ? [{ op: 'create', path, data }] : [];
-    });
-    try {
-      if (parts.length > 0) await client.multi(parts, { ...options, ignoreChroot: true });
-      return;
-    } catch (error) {
-      if (codeOf(error) !== 'node_exists') throw error;
-    }
+    const parts = [...znodes]
+      .filter((_, at) => isMissing(found[at]))
+      .map(([path, data]) => ({ op: 'create', path, data }) as const);
+    if (parts.length === 0) return;
+    if (await client.multi(parts, { ...options, ignoreChroot: true }).catch(ignoreCodes('node_exists'))) return;
   }
 }
 

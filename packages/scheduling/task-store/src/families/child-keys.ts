@@ -1,7 +1,8 @@
 import { ignoreCodes } from '@reeve/base';
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import { isHolding, type Layout, type TaskId } from '@reeve/tasks';
+import type { RequestOptions, TransactionPart } from '@reeve/client';
+import { isHolding, type TaskId } from '@reeve/tasks';
 import { readKeys } from '../keys/key-holders.ts';
+import type { Target } from '../target.ts';
 
 /** Bounds the size of the retry's transaction. */
 const CHECKS_MAX = 500;
@@ -13,9 +14,7 @@ export interface KeyedChild {
   readonly keyHash: string;
 }
 
-interface Target {
-  readonly client: Coordination;
-  readonly layout: Layout;
+interface CheckTarget extends Target {
   /** Throws what the retry of the child would throw. */
   checkRetry(child: KeyedChild): Promise<void>;
 }
@@ -26,7 +25,7 @@ interface Target {
  * @throws TaskStoreError `key_taken`
  */
 export async function planChildKeyChecks(
-  { client, layout, checkRetry }: Target,
+  { client, layout, checkRetry }: CheckTarget,
   children: readonly KeyedChild[],
   options: RequestOptions,
 ): Promise<readonly TransactionPart[]> {

@@ -1,9 +1,8 @@
 import { eachLimited } from '@reeve/base';
 import type { RequestOptions } from '@reeve/client';
 import { type DeletedRun, decideStop, decodeDeletionRequest, type TaskId } from '@reeve/tasks';
-import type { WriteItems } from '../multi-write.ts';
-import { readAll } from '../reads/read-records.ts';
-import { runNumber, type TaskRun } from '../tasks/run-guard.ts';
+import { readZnode } from '../reads/read-records.ts';
+import { runNumber, type TaskRun, type WriteTarget } from '../tasks/run-guard.ts';
 import { TaskChangesStore } from '../tasks/task-changes-store.ts';
 import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';
@@ -13,10 +12,7 @@ const PARENTS_IN_FLIGHT = 16;
 /** A round can conflict with the cancellation controller, which may be writing the same requests. */
 const CASCADE_ROUNDS_MAX = 3;
 
-export interface DeletionStoreOptions extends FamilyTarget {
-  /** The primary writes behind its fence. */
-  readonly write: WriteItems;
-}
+export interface DeletionStoreOptions extends FamilyTarget, WriteTarget {}
 
 /** Carries out the deletions of families. Every write is conditional, so a new primary simply repeats the call. */
 export class DeletionStore {
@@ -29,8 +25,8 @@ export class DeletionStore {
   /** Deletes the runs that a request names, except those that an unfinished task needs, and then the request. */
   async carryOut(path: string, options?: RequestOptions): Promise<void> {
     const { client, layout, write } = this.#options;
-    const [stored] = await readAll(client, [path], options);
-    if (stored === undefined || !('data' in stored)) return;
+    const stored = await readZnode(client, path, options);
+    if (stored === undefined) return;
     const runs = new Map(decodeDeletionRequest(stored.data)?.runs.map((run) => [run.taskId, run]));
     const isNamed = (task: TaskRun) => isRun(task, runs.get(task.taskId));
     const tasks = await readFamilyOutlines(this.#options, [...runs.keys()], options);

@@ -17,7 +17,8 @@ import {
 import { toChildEntryName, toChildLabel } from '@reeve/tasks/journal';
 import type { StepTaskFacts, Workflow } from '@reeve/workflows';
 import { readJournal } from '../journals/read-journal.ts';
-import { type FamilyTask, readFamilyOutlines, readFamilyTask, type Target } from './family-task.ts';
+import type { Target } from '../target.ts';
+import { type FamilyTask, readFamilyOutlines, readFamilyTask } from './family-task.ts';
 import type { IdScan } from './id-scan.ts';
 import { readPlainChildren, selectPlainParents } from './plain-children.ts';
 import { readFamily, type StoredFamily } from './stored-family.ts';
@@ -128,11 +129,8 @@ export class FamilyLog {
     const cuts = (task.retried?.cuts ?? []).filter(({ run }) => run > (stored?.record.run ?? run));
     const entries = applyCuts(stored?.entries ?? [], cuts) ?? stored?.entries ?? [];
     const links = [...record.keys].flatMap((key) => record.listTasks(key)[0] ?? []).filter(({ run }) => run >= 0);
-    const children = await readFamilyOutlines(
-      this.#target,
-      [...new Set(links.map(({ taskId }) => taskId))],
-      this.#request,
-    );
+    const taskIds = new Set(links.map(({ taskId }) => taskId));
+    const children = await readFamilyOutlines(this.#target, [...taskIds], this.#request);
     const facts = await this.#readFacts(task, children, line);
     const detached = new Set(children.flatMap(({ taskId, spec }) => (spec.attached === true ? [] : taskId)));
     const names = new Set(entries.map(({ name }) => name));
@@ -168,11 +166,8 @@ export class FamilyLog {
     if (workflow === undefined) return { ...toLeaf(outline), family };
     const { record } = family;
     const taskIds = new Set([...record.keys].flatMap((key) => record.listTasks(key)[0]?.taskId ?? []));
-    const tasks = await this.#readFacts(
-      outline,
-      await readFamilyOutlines(this.#target, [...taskIds], this.#request),
-      line,
-    );
+    const children = await readFamilyOutlines(this.#target, [...taskIds], this.#request);
+    const tasks = await this.#readFacts(outline, children, line);
     const calls = readStepCalls({
       workflow,
       record,
@@ -251,15 +246,14 @@ export function listOwnReleases({ kind, status, spec }: FamilyTask): readonly st
   return [release, spec.pinnedTo].filter((name) => name !== undefined);
 }
 
+interface InferredFacts {
+  readonly entries: readonly JournalEntry[];
+  readonly links: readonly ChildLink[];
+  readonly children: readonly FamilyTask[];
+}
+
 /** The journal has no mark for a child that the migration has found, so only the time of its submit says what it follows. */
-function placeInferred(
-  calls: readonly Call[],
-  {
-    entries,
-    links,
-    children,
-  }: { entries: readonly JournalEntry[]; links: readonly ChildLink[]; children: readonly FamilyTask[] },
-): readonly Call[] {
+function placeInferred(calls: readonly Call[], { entries, links, children }: InferredFacts): readonly Call[] {
   const names = new Map(links.flatMap(({ taskId, key, inferred }) => (inferred ? [[taskId, toChildLabel(key)]] : [])));
   if (names.size === 0) return calls;
   const submits = new Map(children.map(({ taskId, spec }) => [names.get(taskId), spec.submittedAt]));

@@ -1,11 +1,8 @@
-import type { Coordination, ReadResult, RequestOptions, Znode } from '@reeve/client';
+import type { ReadResult, RequestOptions } from '@reeve/client';
 import {
   type Cancellation,
   decodePendingStop,
   decodeRetried,
-  decodeSpec,
-  decodeStatus,
-  findValue,
   isWorkflow,
   type Layout,
   type Retried,
@@ -15,19 +12,13 @@ import {
   type TaskStatus,
 } from '@reeve/tasks';
 import { readOutlines } from '../reads/read-pages.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
-import { runNumber } from '../tasks/run-guard.ts';
+import { findRecord, readAll, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
+import { runNumber, type TaskRun } from '../tasks/run-guard.ts';
 import { toCancellation } from '../workers/cancel-requests.ts';
 
-export interface Target {
-  readonly client: Coordination;
-  readonly layout: Layout;
-}
-
 /** A member of a family, as it is stored. */
-export interface FamilyTask {
-  readonly taskId: TaskId;
-  readonly znode: Znode;
+export interface FamilyTask extends TaskRun {
   readonly spec: TaskSpec;
   readonly run: number;
   readonly retried: Retried | undefined;
@@ -78,11 +69,11 @@ function toPaths(layout: Layout, taskId: TaskId): readonly string[] {
 }
 
 function toFamilyTask(taskId: TaskId, [znode, end, journal, cancel]: readonly ReadResult[]): FamilyTask | undefined {
-  const spec = findValue(toRecordResult('spec', znode, decodeSpec));
+  const spec = findRecord('spec', znode);
   if (spec === undefined || znode === undefined || !('data' in znode)) return undefined;
   const request = toCancellation(cancel);
-  const journalZxid = findCzxid(journal);
-  const status = findValue(toRecordResult('status', end, decodeStatus));
+  const journalZxid = toZnode(journal)?.stat.czxid;
+  const status = findRecord('status', end);
   return {
     taskId,
     znode,
@@ -92,12 +83,8 @@ function toFamilyTask(taskId: TaskId, [znode, end, journal, cancel]: readonly Re
     kind: isWorkflow(spec) ? 'workflow' : journalZxid === undefined ? 'plain' : 'durable',
     journalZxid,
     status,
-    finishedZxid: findCzxid(end),
+    finishedZxid: toZnode(end)?.stat.czxid,
     cancelRequest: request?.cascade === true ? request : undefined,
     pendingStop: znode.stat.version === 0 ? undefined : decodePendingStop(znode.data, status),
   };
-}
-
-function findCzxid(result: ReadResult | undefined): number | undefined {
-  return result !== undefined && 'stat' in result ? result.stat.czxid : undefined;
 }

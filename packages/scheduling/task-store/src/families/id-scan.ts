@@ -1,10 +1,10 @@
 import type { RequestOptions } from '@reeve/client';
 import { buckets, isTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
 import { listFolders } from '../journals/journal-folders.ts';
+import type { Target } from '../target.ts';
 import { childTime } from './child-id.ts';
-import type { Target } from './family-task.ts';
 
-type TaskGroups<Key> = ReadonlyMap<Key, readonly TaskId[]>;
+type TasksByTime = ReadonlyMap<number, readonly TaskId[]>;
 
 export type ListTasks = (options?: RequestOptions) => Promise<Iterable<TaskId>>;
 
@@ -14,7 +14,7 @@ export type ListTasks = (options?: RequestOptions) => Promise<Iterable<TaskId>>;
  */
 export class IdScan {
   readonly #listTasks: ListTasks;
-  #byTime: Promise<TaskGroups<number>> | undefined;
+  #byTime: Promise<TasksByTime> | undefined;
 
   constructor(listTasks: ListTasks) {
     this.#listTasks = listTasks;
@@ -25,11 +25,14 @@ export class IdScan {
     return (await this.#list(options)).get(childTime(parent)) ?? [];
   }
 
-  #list(options?: RequestOptions): Promise<TaskGroups<number>> {
-    this.#byTime ??= this.#listTasks(options).then(groupByTime, (error: unknown) => {
-      this.#byTime = undefined;
-      throw error;
-    });
+  #list(options?: RequestOptions): Promise<TasksByTime> {
+    this.#byTime ??= this.#listTasks(options).then(
+      (taskIds) => Map.groupBy(taskIds, taskIdTime),
+      (error: unknown) => {
+        this.#byTime = undefined;
+        throw error;
+      },
+    );
     return this.#byTime;
   }
 }
@@ -43,13 +46,4 @@ export interface FamilyTarget extends Target {
 export async function listAllTasks({ client, layout }: Target, options?: RequestOptions): Promise<Iterable<TaskId>> {
   const folders = buckets.map((bucket) => `${layout.tasks}/${bucket}`);
   return (await listFolders(client, folders, options)).flatMap((names) => names?.filter(isTaskId) ?? []);
-}
-
-function groupByTime(taskIds: Iterable<TaskId>): TaskGroups<number> {
-  const byTime = new Map<number, TaskId[]>();
-  for (const taskId of taskIds) {
-    const time = taskIdTime(taskId);
-    if (byTime.get(time)?.push(taskId) === undefined) byTime.set(time, [taskId]);
-  }
-  return byTime;
 }

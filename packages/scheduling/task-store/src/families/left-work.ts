@@ -3,8 +3,9 @@
 import type { RequestOptions } from '@reeve/client';
 import { isInPlace, planUndo } from '@reeve/run-log';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
+import type { Target } from '../target.ts';
 import { FamilyLog, hasBegun, type TaskLog } from './family-log.ts';
-import { readFamilyOutlines, type Target } from './family-task.ts';
+import { readFamilyOutlines } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';
 
 export interface LeftWork {
@@ -75,18 +76,9 @@ function wasInterrupted({ kind, calls, stored: { status }, timedOut }: TaskLog):
 }
 
 /** An attempt that the bounded history has dropped may have been interrupted. So was a command without an exit code. */
-function hasOnlyThrown({
-  outcome,
-  attempts,
-  deferrals = 0,
-  resumptions = 0,
-  history = [],
-  error,
-}: TaskStatus): boolean {
-  const ends: readonly { attempt: number; code?: string; exitCode?: number }[] = [
-    ...history,
-    { attempt: attempts, ...error },
-  ];
+function hasOnlyThrown(status: TaskStatus): boolean {
+  const { outcome, attempts, deferrals = 0, resumptions = 0, history = [], error } = status;
+  const ends = [...history, { attempt: attempts, ...error }];
   const thrown = ends.filter(
     ({ code, exitCode }) => THROWN_CODES.has(code) || (code === 'command_failed' && exitCode !== undefined),
   );

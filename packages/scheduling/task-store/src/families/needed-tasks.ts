@@ -3,14 +3,15 @@
 import type { RequestOptions, TransactionPart } from '@reeve/client';
 import { findFanOutKind, findNeed, isSettledChild, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from '../cluster/initialise.ts';
-import { JoinStore } from '../keys/join-store.ts';
-import { OnceStore } from '../keys/once-store.ts';
-import { existAll } from '../reads/read-records.ts';
+import { listJoiners } from '../keys/join-store.ts';
+import { markOnceAncestors } from '../keys/once-store.ts';
+import { existAll, selectExisting } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { toMarkerFolders } from '../tasks/markers.ts';
 import type { TaskRun } from '../tasks/run-guard.ts';
 import { hasOwnId } from './child-id.ts';
-import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
+import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 import { findReplayingParent, findUnfinished, isReusing, type ReaderLine, readLines } from './readers.ts';
 
 /** @throws TaskStoreError `task_not_resumable` if a child that the task needs to resume was deleted */
@@ -19,11 +20,8 @@ export async function requireResumable(
   taskId: TaskId,
   options?: RequestOptions,
 ): Promise<void> {
-  const [isIncomplete, isFinished] = await existAll(
-    client,
-    [layout.incomplete(taskId), layout.status(taskId)],
-    options,
-  );
+  const paths = [layout.incomplete(taskId), layout.status(taskId)];
+  const [isIncomplete, isFinished] = await existAll(client, paths, options);
   if (isIncomplete && isFinished) throw new TaskStoreError({ code: 'task_not_resumable', taskId });
 }
 
@@ -74,7 +72,7 @@ async function readReaders(
   options: RequestOptions | undefined,
 ): Promise<{ readonly lines: readonly ReaderLine[]; readonly hasSucceeded: boolean }> {
   const { taskId, spec } = run;
-  const joiners = spec?.unique && (await new JoinStore(target.client, target.layout).listJoiners([taskId])).get(taskId);
+  const joiners = spec?.unique && (await listJoiners(target, [taskId])).get(taskId);
   const readers = [findReplayingParent(run) ?? [], joiners ?? []].flat();
   if (readers.length === 0) return { lines: [], hasSucceeded: false };
   const [[task], lines] = await Promise.all([
@@ -91,7 +89,7 @@ export async function dropNeeded(
   options?: RequestOptions,
 ): Promise<readonly TaskRun[]> {
   const unique = runs.filter(({ spec }) => spec?.unique !== undefined).map(({ taskId }) => taskId);
-  const joiners = await new JoinStore(target.client, target.layout).listJoiners(unique);
+  const joiners = await listJoiners(target, unique);
   const readers = [...runs.flatMap((run) => findReplayingParent(run) ?? []), ...[...joiners.values()].flat()];
   const lines = await readLines(target, readers, options);
   const isReplayedBy = (reader: TaskId | undefined, task: Parameters<typeof findNeed>[1]) => {
@@ -119,13 +117,9 @@ export function splitGenerations(runs: readonly TaskRun[]): Record<'eldest' | 'd
 }
 
 /** Records at-most-once tasks with their ancestors. Call it before they or their parents are deleted. */
-export async function markOnceAncestors(
-  { client, layout }: Target,
-  runs: readonly TaskRun[],
-  options?: RequestOptions,
-): Promise<void> {
+export async function markOnceParents(target: Target, runs: readonly TaskRun[], options?: RequestOptions) {
   const parents = runs.flatMap(({ spec }) => (spec?.repeat === 'once' ? (spec.parent ?? []) : []));
-  for (const parent of new Set(parents)) await new OnceStore(client, layout).markAncestors(parent, 'deletion', options);
+  for (const parent of new Set(parents)) await markOnceAncestors(target, { parent, occasion: 'deletion' }, options);
 }
 
 /**
@@ -146,9 +140,8 @@ export async function planIncompleteMarks(
   );
   const parents = children.flatMap(({ spec }) => spec.parent ?? []);
   const lines = await readLines(target, parents, options);
-  const marks = [...lines.keys()].map((taskId) => layout.incomplete(taskId));
-  const exists = await existAll(client, marks, options);
-  const marked = new Set(marks.filter((_, at) => exists[at]));
+  const marks = [...lines.keys()].map(layout.incomplete);
+  const marked = new Set(await selectExisting(client, { items: marks, toPath: (path) => path }, options));
   const parts = new Map<TaskId, readonly TransactionPart[]>();
   for (const { taskId, spec, znode } of children) {
     const line = lines.get(spec.parent as TaskId);

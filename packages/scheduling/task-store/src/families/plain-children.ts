@@ -3,9 +3,10 @@
 import type { RequestOptions } from '@reeve/client';
 import type { Layout, TaskId } from '@reeve/tasks';
 import { existAll } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { addMarkers } from '../tasks/markers.ts';
 import { childId } from './child-id.ts';
-import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
+import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 import type { FamilyTarget } from './id-scan.ts';
 
 const GAP_MAX = 1_000;
@@ -28,7 +29,7 @@ export async function selectPlainParents(
     layout.task(childId({ taskId, run: retried?.childRun ?? run }, { nth: 1 })),
     toMarkerPath(layout, taskId),
   ]);
-  const exists = paths.length === 0 ? [] : await existAll(client, paths, options);
+  const exists = await existAll(client, paths, options);
   return new Set(handlers.filter((_, at) => exists[2 * at] || exists[2 * at + 1]));
 }
 

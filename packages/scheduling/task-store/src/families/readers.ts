@@ -1,21 +1,17 @@
 /* A reader of a task is its parent, or a task that has joined it. It reads the task's outcome again in each replay. */
 
 import type { RequestOptions } from '@reeve/client';
-import { isSettledChild, type TaskId, type TaskSpec, taskIdTime } from '@reeve/tasks';
+import { isSettledChild, type TaskId, taskIdTime } from '@reeve/tasks';
+import type { Target } from '../target.ts';
+import type { TaskRun } from '../tasks/run-guard.ts';
 import { childTime } from './child-id.ts';
-import { type FamilyTask, readFamilyOutlines, type Target } from './family-task.ts';
+import { type FamilyTask, readFamilyOutlines } from './family-task.ts';
 
 /** A reader, followed by the ancestors whose next replay or retry resumes it. Only the last can be unfinished. */
 export type ReaderLine = readonly [FamilyTask, ...FamilyTask[]];
 
 /** Returns the parent whose replay submits this task again. It skips a task that was submitted inside a step. */
-export function findReplayingParent({
-  taskId,
-  spec,
-}: {
-  taskId: TaskId;
-  spec: TaskSpec | undefined;
-}): TaskId | undefined {
+export function findReplayingParent({ taskId, spec }: Omit<TaskRun, 'znode'>): TaskId | undefined {
   const { parent, attached } = spec ?? {};
   return parent !== undefined && (attached !== undefined || taskIdTime(taskId) === childTime(parent))
     ? parent

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { measureJson } from '@reeve/base';
-import type { ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { chunkBySize, measureJson } from '@reeve/base';
+import type { RequestOptions, TransactionPart } from '@reeve/client';
 import {
   type ChildLink,
   decodePage,
@@ -14,11 +14,12 @@ import {
   type TaskId,
   toPagePart,
 } from '@reeve/tasks';
-import { addBucket, listFolders, toChildren } from '../journals/journal-folders.ts';
+import { addBucket, listFolders, readFolder } from '../journals/journal-folders.ts';
 import { writeMulti, writeOne } from '../multi-write.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readZnodes } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { TaskStoreError } from '../task-store-error.ts';
-import type { FamilyTask, Target } from './family-task.ts';
+import type { FamilyTask } from './family-task.ts';
 
 /** A page shares its transaction with a task or a request, which may have 256 KiB. */
 const PAGE_BYTES_MAX = 128 * 1024;
@@ -45,15 +46,8 @@ export class PageWriter {
   }
 
   toPages(entries: readonly FamilyEntry[]): readonly RecordPage[] {
-    const groups: FamilyEntry[][] = [];
-    let bytes = Number.POSITIVE_INFINITY;
-    for (const entry of entries) {
-      const size = entries.length === 1 ? 0 : measureJson(entry);
-      bytes += size;
-      if (bytes > PAGE_BYTES_MAX) [bytes] = [size, groups.push([])];
-      groups.at(-1)?.push(entry);
-    }
-    return groups.map((group) => {
+    const measure = entries.length === 1 ? () => 0 : measureJson;
+    return Array.from(chunkBySize(entries, { measure, bytesMax: PAGE_BYTES_MAX }), (group) => {
       const name = `${this.#next.toString(36).padStart(NUMBER_DIGITS, '0')}-${this.#suffix}`;
       this.#next += 1;
       return { folder: this.#folder, name, entries: group };
@@ -77,14 +71,11 @@ export async function readStoredRecord(
   options?: RequestOptions,
 ): Promise<StoredRecord | undefined> {
   const folder = layout.linksOf(taskId);
-  const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
-  const [head, listing] = await client.multiRead(parts, options);
-  const names = toChildren(listing as ReadResult)?.toSorted();
-  const known = head !== undefined && 'data' in head ? decodeRecordOwner(head.data) : undefined;
-  if (names === undefined || known?.submittedAt !== spec.submittedAt) return undefined;
+  const { znode, children } = await readFolder(client, folder, options);
+  const names = children?.toSorted();
+  if (names === undefined || decodeRecordOwner(znode?.data ?? null)?.submittedAt !== spec.submittedAt) return undefined;
   const paths = names.map((name) => `${folder}/${name}`);
-  const pages = await readAll(client, paths, options);
-  const entries = pages.flatMap((page) => ('data' in page ? decodePage(page.data) : []));
+  const entries = (await readZnodes(client, paths, options)).flatMap(({ data }) => decodePage(data));
   return {
     entries: dropReplaced(entries),
     writer: new PageWriter(layout, taskId, names),
@@ -118,8 +109,11 @@ export async function createRecord(
       continue;
     }
     const [leftovers = []] = await listFolders(client, [path], options);
-    const items = leftovers.map((name): TransactionPart => ({ op: 'delete', path: `${path}/${name}` }));
-    await writeMulti(client, { items, toParts: (part) => [part] }, options);
+    await writeMulti(
+      client,
+      { items: leftovers, toParts: (name) => [{ op: 'delete', path: `${path}/${name}` }] },
+      options,
+    );
     if ((await writeOne(client, [{ op: 'setData', path, data }], options)) === undefined) return writer;
   }
   throw new TaskStoreError({ code: 'task_contended', taskId });
@@ -139,15 +133,4 @@ export async function writePages(
   options?: RequestOptions,
 ): Promise<void> {
   await writeMulti(client, { items: pages, toParts: (page) => [toPagePart(page)], ordered: true }, options);
-}
-
-/** Lists the znodes of these tasks' records in the order in which to delete them. They may not fit into one transaction. */
-export async function listRecordZnodes(
-  { client, layout }: Target,
-  taskIds: readonly TaskId[],
-  options?: RequestOptions,
-): Promise<readonly string[]> {
-  const folders = taskIds.map((taskId) => layout.linksOf(taskId));
-  const listings = await listFolders(client, folders, options);
-  return folders.flatMap((folder, at) => listings[at]?.map((name) => `${folder}/${name}`).concat(folder) ?? []);
 }

@@ -12,24 +12,21 @@ import {
   SIGNAL_RECEIPTS_KEPT,
   type TaskId,
   type TaskSpec,
+  type TaskStatus,
   withInput,
 } from '@reeve/tasks';
 import { listFolders } from '../journals/journal-folders.ts';
-import type { PrimaryStore } from '../primary/primary-store.ts';
-import { existAll, readAll, toSpecResult } from '../reads/read-records.ts';
+import type { TimedTarget } from '../primary/primary-store.ts';
+import { readAll, readZnodes, selectExisting, toSpecResult, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { withWork } from '../tasks/spec-bytes.ts';
-import type { FamilyTask, Target } from './family-task.ts';
+import type { FamilyTask } from './family-task.ts';
 
 const RECEIPT = /^~[\w-]{22}$/;
 /** Sorting the receipts takes a read of each, so they are deleted only once there are this many too many. */
 const SURPLUS_RECEIPTS_MIN = 200;
 /** Errors that fail only the task. If they were thrown, one task would end the term of every primary. */
 const TASK_ERRORS: ReadonlySet<string | undefined> = new Set(['no_auth', 'spec_too_large', 'spec_invalid']);
-
-interface RestartTarget extends Target {
-  readonly store: PrimaryStore;
-  readonly now: () => number;
-}
 
 interface Restart {
   readonly task: FamilyTask;
@@ -42,7 +39,7 @@ interface Restart {
  * Replaces the payload and deletes the journal in one transaction, and then deletes what else the last run has left. The task
  * gets no worker meanwhile. Idempotent. Returns false after a conflict.
  */
-export async function restartTask(target: RestartTarget, restart: Restart): Promise<boolean> {
+export async function restartTask(target: TimedTarget, restart: Restart): Promise<boolean> {
   const { task, request } = restart;
   if ((task.spec.restarted?.count ?? 0) < request.count) {
     // The task has finished since the request, by a forced cancellation. If it is retried, its replay requests the
@@ -61,7 +58,7 @@ export async function restartTask(target: RestartTarget, restart: Restart): Prom
   return true;
 }
 
-async function beginRun({ client, layout, store }: RestartTarget, { task, request, at }: Restart): Promise<boolean> {
+async function beginRun({ client, layout, store }: TimedTarget, { task, request, at }: Restart): Promise<boolean> {
   const { taskId, znode, spec, run } = task;
   const { count, payload, payloadBlob } = request;
   const { version } = znode.stat;
@@ -81,21 +78,19 @@ async function beginRun({ client, layout, store }: RestartTarget, { task, reques
 }
 
 /** Fails a task that cannot restart. Its journal stays, so a manual retry replays it and repeats only the restart. */
-async function failTask({ store, now }: RestartTarget, taskId: TaskId, cause: unknown): Promise<void> {
+async function failTask({ store, now }: TimedTarget, taskId: TaskId, cause: unknown): Promise<void> {
   const [retry] = await store.readRetries([taskId]);
   const { attempts = 1, resumptions } = retry ?? {};
   const advice = codeOf(cause) === 'no_auth' ? ' Apply the roles again, then retry the task.' : '';
-  const error = {
-    code: 'restart_refused',
-    message: `The primary cannot restart the task: ${messageOf(cause)}.${advice}`,
-  };
-  const status = {
+  const message = `The primary cannot restart the task: ${messageOf(cause)}.${advice}`;
+  const error = { code: 'restart_refused', message };
+  const status: TaskStatus = {
     outcome: 'failed',
     error,
     attempts,
     ...(resumptions && { resumptions }),
     finishedAt: now(),
-  } as const;
+  };
   await store.endWaiting([{ taskId, status, hasCancelRequest: false }]);
 }
 
@@ -109,9 +104,8 @@ async function listSpentSignals({ client, layout }: Target, taskId: TaskId): Pro
   const pending = new Set(names.flatMap((name) => (name.startsWith('~') ? [] : `~${name.split('~')[1]}`)));
   const receipts = names.filter((name) => RECEIPT.test(name) && !pending.has(name)).map(toPath);
   if (receipts.length < SIGNAL_RECEIPTS_KEPT + SURPLUS_RECEIPTS_MIN) return spent;
-  const oldest = (await readAll(client, receipts))
-    .flatMap((result, at) => ('stat' in result ? { path: receipts[at] as string, czxid: result.stat.czxid } : []))
-    .sort((a, b) => a.czxid - b.czxid)
+  const oldest = (await readZnodes(client, receipts))
+    .sort((a, b) => a.stat.czxid - b.stat.czxid)
     .slice(0, -SIGNAL_RECEIPTS_KEPT);
   return [...spent, ...oldest.map(({ path }) => path)];
 }
@@ -121,15 +115,9 @@ async function listSpentPages({ client, layout }: Target, taskId: TaskId): Promi
   const folder = layout.linksOf(taskId);
   const [names = []] = await listFolders(client, [folder]);
   const paths = names.map((name) => `${folder}/${name}`);
-  const pages = (await readAll(client, paths)).map((page) =>
-    'data' in page ? listOwnTasks(decodePage(page.data)) : [],
-  );
-  const children = pages.flat();
-  const statuses = children.map((child) => layout.status(child));
-  const isFinished = await existAll(client, statuses);
-  const others = children.filter((_, at) => !isFinished[at]);
-  const specs = others.map((child) => layout.task(child));
-  const exists = await existAll(client, specs);
-  const unfinished = new Set(others.filter((_, at) => exists[at]));
+  const pages = (await readAll(client, paths)).map((page) => listOwnTasks(decodePage(toZnode(page)?.data ?? null)));
+  const finished = await selectExisting(client, { items: pages.flat(), toPath: layout.status });
+  const others = pages.flat().filter((child) => !finished.has(child));
+  const unfinished = await selectExisting(client, { items: others, toPath: layout.task });
   return paths.filter((_, at) => !pages[at]?.some((child) => unfinished.has(child)));
 }

@@ -1,5 +1,5 @@
 import { codeOf, eachLimited } from '@reeve/base';
-import type { TransactionPart, Znode } from '@reeve/client';
+import type { TransactionPart } from '@reeve/client';
 import {
   decideStop,
   decodeFamilyRequest,
@@ -12,9 +12,10 @@ import {
   toPagePart,
   type Work,
 } from '@reeve/tasks';
-import type { PrimaryStore } from '../primary/primary-store.ts';
-import { readAll } from '../reads/read-records.ts';
+import type { TimedTarget } from '../primary/primary-store.ts';
+import { readZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
+import { toRunCheck } from '../tasks/run-guard.ts';
 import { TaskChangesStore } from '../tasks/task-changes-store.ts';
 import { listDueChildren } from './due-children.ts';
 import { FamilyLog, type TaskLog } from './family-log.ts';
@@ -38,9 +39,7 @@ export type RequestProgress =
   /** Examine it again when these tasks have finished, or at once if there are none. */
   | { readonly kind: 'waiting'; readonly taskIds: readonly TaskId[] };
 
-export interface RetryStoreOptions extends FamilyTarget {
-  readonly store: PrimaryStore;
-  readonly now: () => number;
+export interface RetryStoreOptions extends FamilyTarget, TimedTarget {
   /** Called for a child that keeps its outcome, because it cannot be retried. */
   readonly onSkipped: (taskId: TaskId, reason: string) => void;
 }
@@ -68,7 +67,13 @@ export class RetryStore {
 
   /** Carries out as much of a task's request as is possible before the task gets a worker. */
   async examine(taskId: TaskId): Promise<RequestProgress> {
-    const [task, stored] = await this.#readRequest(taskId);
+    const { client, layout } = this.#options;
+    // The task is read before the request. If a later retry replaces the request in between, the check of the task's
+    // version fails.
+    const [task, stored] = await Promise.all([
+      readFamilyTask(this.#options, taskId),
+      readZnode(client, layout.request(taskId)),
+    ]);
     if (stored === undefined) return { kind: 'done' };
     const request = decodeFamilyRequest(stored.data);
     if (task === undefined || request?.run !== task.run) return this.#drop(taskId, task);
@@ -117,22 +122,8 @@ export class RetryStore {
   #leaveToWorker({ stored: parent, family }: TaskLog, children: readonly FamilyTask[]): Promise<boolean> {
     const run = parent.run + (parent.spec.restarted?.count ?? 0);
     const due = children.map(({ taskId, finishedZxid = 0 }) => ({ kind: 'due', run, taskId, finishedZxid }) as const);
-    const path = this.#options.layout.task(parent.taskId);
-    const check = { op: 'check', path, version: parent.znode.stat.version } as const;
+    const check = toRunCheck(this.#options.layout, parent);
     return this.#write(family?.writer?.toPages(due).map((page) => [check, toPagePart(page)]) ?? []);
-  }
-
-  /**
-   * Reads the task before the request. If a later retry replaces the request in between, the check of the task's
-   * version fails.
-   */
-  async #readRequest(taskId: TaskId): Promise<readonly [FamilyTask | undefined, Znode | undefined]> {
-    const { client, layout } = this.#options;
-    const [task, [stored]] = await Promise.all([
-      readFamilyTask(this.#options, taskId),
-      readAll(client, [layout.request(taskId)]),
-    ]);
-    return [task, stored !== undefined && 'data' in stored ? stored : undefined];
   }
 
   async #prepare(task: FamilyTask, { stop }: PrepareRequest): Promise<RequestProgress> {
@@ -185,8 +176,10 @@ export class RetryStore {
         if (plan.refused !== undefined) return toRefusal('retry_refused');
         const request = toPrepareRequest(task, write);
         const parts = await new TaskChangesStore(client, layout).planResume(task, { ...write, retried, request, work });
-        const check = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
-        const checks = [check, ...fences.slice(0, 1).map((path) => ({ op: 'check', path }) as const)];
+        const checks = [
+          toRunCheck(layout, parent),
+          ...fences.slice(0, 1).map((path) => ({ op: 'check', path }) as const),
+        ];
         const [refusal] = await store.write({ items: [[...checks, ...parts]], toParts: (own) => own });
         if (refusal?.part === 1 && fences.length > 1)
           return this.#resume(taskId, { ...resumption, fences: fences.slice(1) });
@@ -204,8 +197,8 @@ export class RetryStore {
 
   async #drop(taskId: TaskId, task: FamilyTask | undefined): Promise<RequestProgress> {
     const { layout } = this.#options;
-    const check = task && ({ op: 'check', path: layout.task(taskId), version: task.znode.stat.version } as const);
-    const isDeleted = await this.#write([[...(check ? [check] : []), { op: 'delete', path: layout.request(taskId) }]]);
+    const checks = task === undefined ? [] : [toRunCheck(layout, task)];
+    const isDeleted = await this.#write([[...checks, { op: 'delete', path: layout.request(taskId) }]]);
     return isDeleted ? { kind: 'done' } : AGAIN;
   }
 
@@ -250,10 +243,6 @@ export function toPrepareRequest(
 
 /** Children that have a serial key, or share a deduplication key, are retried one by one. */
 function toSequences<Child extends FamilyTask>(children: readonly Child[]): Iterable<readonly Child[]> {
-  const sequences = new Map<string, Child[]>();
-  for (const child of children) {
-    const name = hasSerialKey(child.spec) ? 'serial' : (child.spec.unique?.hash ?? child.taskId);
-    if (sequences.get(name)?.push(child) === undefined) sequences.set(name, [child]);
-  }
-  return sequences.values();
+  const toName = ({ taskId, spec }: Child) => (hasSerialKey(spec) ? 'serial' : (spec.unique?.hash ?? taskId));
+  return Map.groupBy(children, toName).values();
 }

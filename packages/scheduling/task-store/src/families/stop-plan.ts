@@ -3,6 +3,7 @@
 import type { RequestOptions, TransactionPart } from '@reeve/client';
 import { buildCancellation, type Cancellation, decideStop, type Stop, type TaskId } from '@reeve/tasks';
 import { readAll } from '../reads/read-records.ts';
+import { toRunCheck } from '../tasks/run-guard.ts';
 import { planCancelRequest, toChildCancellation } from '../workers/cancel-requests.ts';
 import { isResumedFor } from './due-children.ts';
 import { type FamilyTask, mayBeParent, readFamilyOutlines } from './family-task.ts';
@@ -28,7 +29,6 @@ export async function planStop(
   options?: RequestOptions,
 ): Promise<StopPlan> {
   const { client, layout } = target;
-  const guard = { op: 'check', path: layout.task(parent.taskId), version: parent.znode.stat.version } as const;
   const [unfinished, writes] = [[] as TaskId[], [] as TransactionPart[][]];
   // The map visits each task once, because deleting and resubmitting ids can make a task its own ancestor.
   const runs = new Map([[parent.taskId, { task: parent, stop }]]);
@@ -47,8 +47,7 @@ export async function planStop(
       // Wait for a clean-up step without cancelling it, unless the cancellation is forced.
       if (child.spec.cleanUp && own.cancellation?.force !== true) continue;
       const parts = planCancelRequest(paths[at] as string, toStopRequest(task.taskId, own, child), request);
-      const check = { op: 'check', path: layout.task(child.taskId), version: child.znode.stat.version } as const;
-      if (parts.length > 0) writes.push([guard, check, ...parts]);
+      if (parts.length > 0) writes.push([toRunCheck(layout, parent), toRunCheck(layout, child), ...parts]);
     }
   }
   return { unfinished, writes };

@@ -1,6 +1,7 @@
 import type { RequestOptions } from '@reeve/client';
 import { type FamilyEntry, FamilyRecord, listOwnTasks, type TaskId } from '@reeve/tasks';
-import type { FamilyTask, Target } from './family-task.ts';
+import type { Target } from '../target.ts';
+import type { FamilyTask } from './family-task.ts';
 import { createRecord, isInferred, type PageWriter, readStoredRecord } from './record-pages.ts';
 
 /** The record of a parent. */

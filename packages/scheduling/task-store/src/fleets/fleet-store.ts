@@ -1,5 +1,5 @@
-import { codeOf } from '@reeve/base';
-import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { chunk, codeOf, ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeRecord,
   encodeRecord,
@@ -9,11 +9,10 @@ import {
   type FleetState,
   type HostRecord,
   type HostReport,
-  type Records,
   tryDecodeRecord,
 } from '@reeve/fleets';
 import { decodeCounts, Layout, type PinCount } from '@reeve/tasks';
-import { readAll } from '../reads/read-records.ts';
+import { listSmall, readAll, readZnode, toZnode } from '../reads/read-records.ts';
 
 export interface StoredFleet {
   readonly name: string;
@@ -54,12 +53,8 @@ export class FleetStore {
   /** Reads only the observed state of each fleet, by name. */
   async states(): Promise<ReadonlyMap<string, FleetState>> {
     const names = await this.#names('fleet-states');
-    const found = await readAll(
-      this.#client,
-      names.map((name) => this.#paths.path('fleet-states', name)),
-    );
-    const states = found.map((one) => ('data' in one ? tryDecodeRecord('fleet state', one.data) : undefined));
-    return new Map(names.map((name, at) => [name, states[at] ?? {}]));
+    const found = await this.#read(['fleet-states'], names);
+    return new Map(found.map(([name, state]) => [name, (state && tryDecodeRecord('fleet state', state.data)) ?? {}]));
   }
 
   /** Creates a fleet, or updates it if it still has the version in `before`. */
@@ -82,13 +77,11 @@ export class FleetStore {
   async hosts(): Promise<readonly StoredHost[]> {
     const names = await Promise.all([this.#names('agents'), this.#names('host-plans'), this.#names('hosts')]);
     const hosts = [...new Set(names.flat())].toSorted();
-    const folders = ['agents', 'hosts', 'host-plans'] as const;
-    const paths = hosts.flatMap((host) => folders.map((folder) => this.#paths.path(folder, host)));
-    const found = await readAll(this.#client, paths);
-    return hosts.flatMap((host, at): readonly StoredHost[] => {
-      const agent = decodeResult('agent', found[3 * at]);
-      const drain = decodeResult('host', found[3 * at + 1])?.drain;
-      const { workers: planned = [], retired = [] } = decodeResult('host plan', found[3 * at + 2]) ?? {};
+    const found = await this.#read(['agents', 'hosts', 'host-plans'], hosts);
+    return found.flatMap(([host, ofAgent, ofHost, ofPlan]): readonly StoredHost[] => {
+      const agent = ofAgent && decodeRecord('agent', ofAgent.data);
+      const drain = ofHost && decodeRecord('host', ofHost.data).drain;
+      const { workers: planned = [], retired = [] } = ofPlan ? decodeRecord('host plan', ofPlan.data) : {};
       // As for the planner, a registered worker is healthy while no agent reports otherwise.
       const workers = [
         ...planned.map((worker) => ({ ...worker, phase: 'healthy' as const })),
@@ -114,57 +107,51 @@ export class FleetStore {
 
   /** Returns the unfinished pinned tasks, as the primary last counted them. */
   async pins(): Promise<readonly PinCount[]> {
-    const [found] = await readAll(this.#client, [this.#layout.counts]);
-    return (found !== undefined && 'data' in found ? decodeCounts(found.data)?.pins : undefined) ?? [];
+    const counts = await readZnode(this.#client, this.#layout.counts);
+    return (counts && decodeCounts(counts.data)?.pins) ?? [];
   }
 
   /** Returns the fleet token, storing `fresh` if there is none yet. */
   async ensureToken(fresh: string): Promise<string> {
     const known = await this.token();
     if (known !== undefined) return known;
-    try {
-      await this.#client.create(this.#paths.token, Buffer.from(fresh));
-      return fresh;
-    } catch (error) {
-      if (codeOf(error) !== 'node_exists') throw error;
-      return String((await this.#client.getData(this.#paths.token)).data);
-    }
+    const created = await this.#client.create(this.#paths.token, Buffer.from(fresh)).catch(ignoreCodes('node_exists'));
+    return created === undefined ? String((await this.#client.getData(this.#paths.token)).data) : fresh;
   }
 
   /** Returns the fleet token, or undefined if none has been created. */
   async token(options?: RequestOptions): Promise<string | undefined> {
-    const [found] = await this.#client.multiRead([{ op: 'getData', path: this.#paths.token }], options);
-    return found !== undefined && 'data' in found ? String(found.data) : undefined;
+    const znode = await readZnode(this.#client, this.#paths.token, options);
+    return znode && String(znode.data);
   }
 
   /** Reads the named fleets, skipping those that do not exist. */
   async #fleets(names: readonly string[]): Promise<readonly StoredFleet[]> {
-    const folders = ['fleets', 'fleet-states'] as const;
-    const paths = names.flatMap((name) => folders.map((folder) => this.#paths.path(folder, name)));
-    const found = await readAll(this.#client, paths);
-    return names.flatMap((name, at): readonly StoredFleet[] => {
-      const [fleet, state] = [found[2 * at], found[2 * at + 1]];
-      if (fleet === undefined || !('data' in fleet)) return [];
+    return (await this.#read(['fleets', 'fleet-states'], names)).flatMap(([name, fleet, observed]) => {
+      if (fleet === undefined) return [];
       const record = decodeRecord('fleet', fleet.data);
-      return [{ name, record, version: fleet.stat.version, state: decodeResult('fleet state', state) ?? {} }];
+      const state = observed ? decodeRecord('fleet state', observed.data) : {};
+      return { name, record, version: fleet.stat.version, state };
     });
   }
 
   async #isPlanned(fleet: string): Promise<boolean> {
-    const hosts = await this.#names('host-plans');
-    const plans = await readAll(
-      this.#client,
-      hosts.map((host) => this.#paths.path('host-plans', host)),
-    );
-    return plans.some((result) => {
-      const { workers = [], checks = [] } = decodeResult('host plan', result) ?? {};
+    return (await this.#read(['host-plans'], await this.#names('host-plans'))).some(([, plan]) => {
+      const { workers = [], checks = [] } = plan ? decodeRecord('host plan', plan.data) : {};
       return [...workers, ...checks].some((planned) => planned.fleet === fleet);
     });
   }
 
   async #names(folder: FleetFolder): Promise<readonly string[]> {
-    const [found] = await this.#client.multiRead([{ op: 'getChildren', path: this.#paths.folder(folder) }]);
-    return found !== undefined && 'children' in found ? found.children.toSorted() : [];
+    const [names = []] = await listSmall(this.#client, [this.#paths.folder(folder)]);
+    return names.toSorted();
+  }
+
+  /** Returns each name, followed by its znode in each of the folders. */
+  async #read(folders: readonly FleetFolder[], names: readonly string[]) {
+    const paths = names.flatMap((name) => folders.map((folder) => this.#paths.path(folder, name)));
+    const znodes = (await readAll(this.#client, paths)).map(toZnode);
+    return chunk(znodes, folders.length).map((own, at) => [names[at] as string, ...own] as const);
   }
 
   async #commit(...parts: readonly TransactionPart[]): Promise<FleetWriteResult> {
@@ -178,11 +165,4 @@ export class FleetStore {
       throw error;
     }
   }
-}
-
-function decodeResult<Name extends keyof Records>(
-  name: Name,
-  result: ReadResult | undefined,
-): Records[Name] | undefined {
-  return result !== undefined && 'data' in result ? decodeRecord(name, result.data) : undefined;
 }

@@ -1,13 +1,6 @@
-import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import {
-  type DrainedHosts,
-  FleetPaths,
-  type HostDrain,
-  type Records,
-  toCoordinatorTime,
-  tryDecodeRecord,
-} from '@reeve/fleets';
-import { readAll } from '../reads/read-records.ts';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { type DrainedHosts, FleetPaths, type HostDrain, toCoordinatorTime, tryDecodeRecord } from '@reeve/fleets';
+import { listSmall, readAll, readZnodes, toZnode } from '../reads/read-records.ts';
 
 /** Reads the drained hosts. Takes one request if there are none. */
 export async function readDrainedHosts(
@@ -15,9 +8,13 @@ export async function readDrainedHosts(
   root: string,
   request: RequestOptions = {},
 ): Promise<DrainedHosts> {
-  const fleetPaths = new FleetPaths(root);
-  const [folder] = await client.multiRead([{ op: 'getChildren', path: fleetPaths.folder('hosts') }], request);
-  return readDrains(client, { fleetPaths, hosts: listNames(folder) }, request);
+  const [hosts = []] = await listSmall(client, [new FleetPaths(root).folder('hosts')], request);
+  return readDrains(client, { root, hosts }, request);
+}
+
+interface Hosts {
+  readonly root: string;
+  readonly hosts: readonly string[];
 }
 
 /** The names of the retired workers by host. */
@@ -37,13 +34,10 @@ export async function readWorkerRestrictions(
 ): Promise<WorkerRestrictions> {
   const fleetPaths = new FleetPaths(root);
   const folders = (['hosts', 'host-plans'] as const).map((name) => fleetPaths.folder(name));
-  const [hosts, plans] = await client.multiRead(
-    folders.map((path) => ({ op: 'getChildren', path })),
-    request,
-  );
+  const [hosts = [], planned = []] = await listSmall(client, folders, request);
   const [drained, retired] = await Promise.all([
-    readDrains(client, { fleetPaths, hosts: listNames(hosts) }, request),
-    readRetiredWorkers(client, { root, hosts: listNames(plans) }, request),
+    readDrains(client, { root, hosts }, request),
+    readRetiredWorkers(client, { root, hosts: planned }, request),
   ]);
   return { drained, retired };
 }
@@ -51,36 +45,21 @@ export async function readWorkerRestrictions(
 /** Returns an entry for each of `hosts`. */
 export async function readRetiredWorkers(
   client: Coordination,
-  { root, hosts }: { readonly root: string; readonly hosts: readonly string[] },
+  { root, hosts }: Hosts,
   request: RequestOptions = {},
 ): Promise<RetiredWorkers> {
-  const fleetPaths = new FleetPaths(root);
-  const paths = hosts.map((host) => fleetPaths.path('host-plans', host));
-  const found = await readAll(client, paths, request);
-  return new Map(hosts.map((host, at) => [host, decodePlan(found[at])?.retired?.map(({ name }) => name) ?? []]));
+  const paths = hosts.map((host) => new FleetPaths(root).path('host-plans', host));
+  const znodes = (await readAll(client, paths, request)).map(toZnode);
+  const plans = znodes.map((znode) => znode && tryDecodeRecord('host plan', znode.data));
+  return new Map(hosts.map((host, at) => [host, plans[at]?.retired?.map(({ name }) => name) ?? []]));
 }
 
-async function readDrains(
-  client: Coordination,
-  { fleetPaths, hosts }: { readonly fleetPaths: FleetPaths; readonly hosts: readonly string[] },
-  request: RequestOptions,
-): Promise<DrainedHosts> {
-  const paths = hosts.map((host) => fleetPaths.path('hosts', host));
-  const found = await readAll(client, paths, request);
+async function readDrains(client: Coordination, { root, hosts }: Hosts, request: RequestOptions) {
+  const paths = hosts.map((host) => new FleetPaths(root).path('hosts', host));
   const drained = new Map<string, HostDrain>();
-  for (const [at, host] of hosts.entries()) {
-    const record = found[at];
-    if (record === undefined || !('data' in record)) continue;
-    const drain = toCoordinatorTime(tryDecodeRecord('host', record.data) ?? {}, record.stat.mtime).drain;
-    if (drain !== undefined) drained.set(host, drain);
+  for (const { at, data, stat } of await readZnodes(client, paths, request)) {
+    const { drain } = toCoordinatorTime(tryDecodeRecord('host', data) ?? {}, stat.mtime);
+    if (drain !== undefined) drained.set(hosts[at] as string, drain);
   }
   return drained;
-}
-
-function listNames(folder: ReadResult | undefined): readonly string[] {
-  return folder !== undefined && 'children' in folder ? folder.children : [];
-}
-
-function decodePlan(result: ReadResult | undefined): Records['host plan'] | undefined {
-  return result !== undefined && 'data' in result ? tryDecodeRecord('host plan', result.data) : undefined;
 }

@@ -73,11 +73,8 @@ export class HistoryStore {
 
   /** Whether history is disabled, and its database is expected to return. */
   async isDisabled(options?: RequestOptions): Promise<boolean> {
-    const [hasErasures, hasServers] = await existAll(
-      this.#client,
-      [this.#layout.erasures, this.#layout.servers],
-      options,
-    );
+    const { erasures, servers } = this.#layout;
+    const [hasErasures, hasServers] = await existAll(this.#client, [erasures, servers], options);
     return hasErasures === true && hasServers !== true;
   }
 
@@ -97,14 +94,9 @@ export class HistoryStore {
         ? chunk(erasure.taskIds, ERASED_PER_REQUEST).map((taskIds) => ({ ...erasure, taskIds }))
         : [erasure];
     const paths: string[] = [];
-    for (const request of requests) {
-      const data = encodeHistoryRecord(request);
-      const created = await this.#client.create(`${erasures}/erase-`, data, {
-        ...options,
-        mode: 'persistent_sequential',
-      });
-      paths.push(created);
-    }
+    const sequential = { ...options, mode: 'persistent_sequential' } as const;
+    for (const request of requests)
+      paths.push(await this.#client.create(`${erasures}/erase-`, encodeHistoryRecord(request), sequential));
     return { kind: 'requested', paths };
   }
 

@@ -1,8 +1,9 @@
-import { eachLimited } from '@reeve/base';
-import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
-import { bucketOf, type Layout, RecordError, type TaskId } from '@reeve/tasks';
+import { chunk, eachLimited } from '@reeve/base';
+import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { bucketOf, RecordError, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from '../cluster/initialise.ts';
-import { readParts } from '../reads/read-records.ts';
+import { readParts, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { measureStreams } from '../workers/stream-store.ts';
 
 /** A task's folder has at most about 100 kB of names. */
@@ -16,8 +17,20 @@ export async function listFolders(
   folders: readonly string[],
   options?: RequestOptions,
 ): Promise<readonly (readonly string[] | undefined)[]> {
-  const parts = folders.map((path): ReadPart => ({ op: 'getChildren', path }));
-  return (await readParts(client, { parts, perRequest: FOLDERS_PER_READ }, options)).map(toChildren);
+  const results = await readParts(client, { op: 'getChildren', paths: folders, perRequest: FOLDERS_PER_READ }, options);
+  return results.map(toChildren);
+}
+
+/** Reads a folder and lists it, atomically. @throws RecordError */
+export async function readFolder(client: Coordination, path: string, options?: RequestOptions) {
+  const [result, listing] = await readParts(client, { op: ['getData', 'getChildren'], paths: [path] }, options);
+  return { result, znode: toZnode(result), children: toChildren(listing as ReadResult) };
+}
+
+/** Returns the paths of each folder's children, and then its own: the order in which to delete them. */
+export async function listForDeletion(client: Coordination, folders: readonly string[], options?: RequestOptions) {
+  const listings = await listFolders(client, folders, options);
+  return folders.map((folder, at) => listings[at]?.map((child) => `${folder}/${child}`).concat(folder) ?? []);
 }
 
 /** Returns undefined for a missing folder. @throws RecordError */
@@ -33,31 +46,25 @@ export function toChildren(result: ReadResult): readonly string[] | undefined {
  * after this listing.
  */
 export async function planJournalDeletes(
-  client: Coordination,
-  { layout, taskIds }: { readonly layout: Layout; readonly taskIds: readonly TaskId[] },
+  { client, layout }: Target,
+  tasks: readonly { readonly taskId: TaskId }[],
   options?: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
-  const folders = taskIds.flatMap((taskId) => [
+  const folders = tasks.flatMap(({ taskId }) => [
     layout.stepsOf(taskId),
     layout.signalsOf(taskId),
     layout.streamsOf(taskId),
   ]);
-  const listings = await listFolders(client, folders, options);
-  const toDeletes = (at: number): TransactionPart[] => {
-    const folder = folders[at] as string;
-    const paths = listings[at]?.map((child) => `${folder}/${child}`).concat(folder) ?? [];
-    return paths.map((path) => ({ op: 'delete', path }));
-  };
-  return new Map(taskIds.map((taskId, at) => [taskId, [3 * at, 3 * at + 1, 3 * at + 2].flatMap(toDeletes)]));
+  const paths = chunk(await listForDeletion(client, folders, options), 3);
+  return new Map(
+    tasks.map(({ taskId }, at) => [taskId, paths[at]?.flat().map((path) => ({ op: 'delete', path })) ?? []]),
+  );
 }
 
 /** Returns the size of a task's journal, signals and streams. Paths count, because they outweigh most entries. */
-export async function measureJournal(
-  client: Coordination,
-  { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
-  options?: RequestOptions,
-): Promise<number> {
-  const znodes = (await planJournalDeletes(client, { layout, taskIds: [taskId] }, options)).get(taskId) ?? [];
+export async function measureJournal(target: Target, taskId: TaskId, options?: RequestOptions): Promise<number> {
+  const { client, layout } = target;
+  const znodes = (await planJournalDeletes(target, [{ taskId }], options)).get(taskId) ?? [];
   const streams = layout.streamsOf(taskId);
   const others = znodes.filter(({ path }) => !path.startsWith(streams));
   let bytes = others.length < znodes.length ? await measureStreams(client, streams, options) : 0;

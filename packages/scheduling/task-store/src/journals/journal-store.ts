@@ -2,14 +2,12 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import { resumeJournal } from '@reeve/run-log';
 import {
   decideWait,
-  decodeStep,
-  encodeJournal,
-  encodeStep,
-  findValue,
+  encodeRecord,
   isOpenWait,
   type JournalEntry,
   type JournalRecord,
   type Layout,
+  listAssignmentPaths,
   type Refusal,
   type TaskId,
   toClosed,
@@ -17,7 +15,7 @@ import {
 } from '@reeve/tasks';
 import { readFamilyOutlines } from '../families/family-task.ts';
 import { writeOne } from '../multi-write.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { findRecord, readZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { type Inbox, SignalStore } from '../waits/signal-store.ts';
 import { hashEntryName } from './entry-hash.ts';
@@ -128,7 +126,7 @@ export class JournalStore {
     const own = isOwn ? withoutOtherStamp(stored.record, handler) : undefined;
     if (stored !== undefined && own?.run === run) {
       if (own === stored.record) return { journal: stored, parts: [] };
-      const write = { op: 'setData', path: this.#layout.stepsOf(taskId), data: encodeJournal(own) } as const;
+      const write = { op: 'setData', path: this.#layout.stepsOf(taskId), data: encodeRecord('journal', own) } as const;
       return { journal: { ...stored, record: own }, parts: [write] };
     }
     const record = own
@@ -140,23 +138,13 @@ export class JournalStore {
     const close = (entry: JournalEntry) => (isOpenWait(entry) ? toClosed(entry) : entry);
     const entries = resumed?.entries.map(close) ?? [];
     const kept = new Set(entries.map(({ name }) => name));
-    const parts: TransactionPart[] = [
-      {
-        op: stored === undefined ? 'create' : 'setData',
-        path: this.#layout.stepsOf(taskId),
-        data: encodeJournal(record),
-      },
-      ...[...before.keys()]
-        .filter((name) => !kept.has(name))
-        .map((name) => ({ op: 'delete' as const, path: this.#path(name) })),
-      ...entries
-        .filter((entry) => entry !== before.get(entry.name))
-        .map((entry) => ({
-          op: before.has(entry.name) ? ('setData' as const) : ('create' as const),
-          path: this.#path(entry.name),
-          data: encodeStep(entry),
-        })),
-    ];
+    const data = encodeRecord('journal', record);
+    const parts: TransactionPart[] = [{ op: stored ? 'setData' : 'create', path: this.#layout.stepsOf(taskId), data }];
+    for (const name of before.keys()) if (!kept.has(name)) parts.push({ op: 'delete', path: this.#path(name) });
+    for (const entry of entries.filter((one) => one !== before.get(one.name))) {
+      const op = before.has(entry.name) ? 'setData' : 'create';
+      parts.push({ op, path: this.#path(entry.name), data: encodeRecord('step', entry) });
+    }
     return { journal: { record, entries }, parts };
   }
 
@@ -215,14 +203,8 @@ export class JournalStore {
   /** Also deletes the signals that no wait can receive, because they would wake the task again and again. */
   async #readInbox(name: string, names: readonly string[], sinceRun?: number): Promise<Inbox> {
     const { taskId, submittedAt, run } = this.#owner;
-    const inbox = await this.#signals.readInbox(taskId, {
-      submittedAt,
-      run,
-      wait: name,
-      names,
-      pending: this.#pending,
-      sinceRun,
-    });
+    const query = { submittedAt, run, wait: name, names, pending: this.#pending, sinceRun };
+    const inbox = await this.#signals.readInbox(taskId, query);
     if (inbox.stale.length > 0) await this.#write(inbox.stale.map((path) => ({ op: 'delete', path })));
     return inbox;
   }
@@ -230,7 +212,7 @@ export class JournalStore {
   /** `conflict`: one of the `more` operations was refused. */
   async #record(entry: JournalEntry, more: readonly TransactionPart[]): Promise<'recorded' | 'conflict' | Taken> {
     const { name } = entry;
-    const write = { path: this.#path(name), data: encodeStep(entry) };
+    const write = { path: this.#path(name), data: encodeRecord('step', entry) };
     if (isOpenWait(entry)) this.#open.add(name);
     if (isPendingWait(entry)) this.#pending.add(name);
     // A create whose reply was lost may have succeeded.
@@ -248,17 +230,13 @@ export class JournalStore {
   }
 
   async #readEntry(name: string): Promise<JournalEntry | undefined> {
-    const [result] = await readAll(this.#client, [this.#path(name)]);
-    return findValue(toRecordResult('step', result, decodeStep));
+    return findRecord('step', await readZnode(this.#client, this.#path(name)));
   }
 
   /** Writes behind a check of the attempt's assignment. */
   async #write(parts: readonly TransactionPart[]): Promise<Refusal | undefined | Taken> {
     const { taskId, workerId } = this.#owner;
-    const batch = this.#owner.batch();
-    const assignment = this.#layout.assignment(workerId, taskId);
-    // The primary may have replaced the batch with single assignments.
-    for (const path of batch === undefined ? [assignment] : [this.#layout.batch(workerId, batch), assignment]) {
+    for (const path of listAssignmentPaths(this.#layout, taskId, { workerId, batch: this.#owner.batch() })) {
       if (!this.#owner.isActive()) break;
       const refusal = await writeOne(this.#client, [{ op: 'check', path }, ...parts]);
       if (refusal?.part !== 0) return refusal;

@@ -1,14 +1,7 @@
-import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import {
-  decodeJournal,
-  decodeStep,
-  type JournalEntry,
-  type JournalRecord,
-  type Layout,
-  type TaskId,
-} from '@reeve/tasks';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
-import { toChildren } from './journal-folders.ts';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import type { JournalEntry, JournalRecord, Layout, TaskId } from '@reeve/tasks';
+import { readAll, requireReadable } from '../reads/read-records.ts';
+import { readFolder } from './journal-folders.ts';
 
 /** A journal as stored. */
 export interface StoredJournal {
@@ -48,17 +41,13 @@ export async function readJournalZnodes(
   options?: RequestOptions,
 ): Promise<{ readonly record: JournalRecord; readonly znodes: readonly EntryZnode[] } | undefined> {
   const folder = layout.stepsOf(taskId);
-  const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
-  const [stored, listing] = await client.multiRead(parts, options);
-  const children = toChildren(listing as ReadResult) ?? [];
-  const record = toRecordResult('journal', stored, decodeJournal);
-  if (record.kind === 'missing') return undefined;
-  if (record.kind === 'unreadable') throw record.error;
+  const { result: stored, children = [] } = await readFolder(client, folder, options);
+  const record = requireReadable('journal', stored);
+  if (record === undefined) return undefined;
   const paths = children.map((child) => `${folder}/${child}`);
   const znodes = (await readAll(client, paths, options)).flatMap((result, at): EntryZnode[] => {
-    const found = toRecordResult('step', result, decodeStep);
-    if (found.kind === 'unreadable') throw found.error;
-    if (found.kind !== 'found' || !('stat' in result)) return [];
+    const found = requireReadable('step', result);
+    if (found === undefined || !('stat' in result)) return [];
     const { version, czxid, mzxid } = result.stat;
     return [{ entry: found.value, path: paths[at] as string, version, czxid, mzxid }];
   });

@@ -1,7 +1,5 @@
-import type { Coordination, ReadPart, ReadResult, RequestOptions } from '@reeve/client';
+import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
-  decodeStatus,
-  decodeUnique,
   type FoundKey,
   isHolding,
   isUndone,
@@ -15,8 +13,17 @@ import {
 } from '@reeve/tasks';
 import { hasPassed } from '../cluster/coordinator-time.ts';
 import type { MultiWrite } from '../multi-write.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from '../reads/read-records.ts';
+import { readOutlines, readSpecOutlines } from '../reads/read-pages.ts';
+import {
+  existAll,
+  findRecord,
+  readParts,
+  readSmall,
+  requireReadable,
+  selectExisting,
+  toNames,
+  toZnode,
+} from '../reads/read-records.ts';
 
 interface KeysToRead {
   readonly layout: Layout;
@@ -32,17 +39,16 @@ export async function readKeys(
   options?: RequestOptions,
 ): Promise<ReadonlyMap<string, FoundKey>> {
   const names = [...new Set(hashes)];
-  const parts = names.map((hash): ReadPart => ({ op: 'getData', path: layout.unique(hash) }));
   // A lagging server could show a task as unfinished although its result is known. It answers the reads after the sync.
   const [, results] = await Promise.all([
     client.sync(layout.root, options),
-    readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options),
+    readSmall(client, names.map(layout.unique), options),
   ]);
   const held: Held[] = [];
   const marked: string[] = [];
   for (const [at, hash] of names.entries()) {
     const result = results[at];
-    if (result !== undefined && 'stat' in result && result.stat.numChildren !== 0) marked.push(hash);
+    if (toZnode(result)?.stat.numChildren) marked.push(hash);
     else held.push(...heldBy(hash, result, undefined));
   }
   const found = [...held, ...(await readMarkedKeys(client, { layout, hashes: marked }, options))];
@@ -77,14 +83,11 @@ async function findOverdue(
     ({ record, state }) =>
       record.hasDeadline && !state.isCancelled && (state.task === 'waiting' || state.task === 'started'),
   );
-  const specs = await readOutlines(
-    client,
-    timed.map(({ record }) => layout.task(record.taskId)),
-    options,
-  );
+  const taskIds = timed.map(({ record }) => record.taskId);
+  const specs = await readSpecOutlines({ client, layout }, taskIds, options);
   const suspects = timed.flatMap(({ hash, state }, at) => {
-    const spec = toSpecResult(specs[at]);
-    if (spec.kind !== 'found') return [];
+    const spec = specs[at];
+    if (spec?.kind !== 'found') return [];
     const { startBy, finishBy } = toDeadlineTimes(spec.value);
     const endsAt = state.task === 'waiting' ? Math.min(startBy, finishBy) : finishBy;
     return endsAt <= now ? [{ hash, endsAt }] : [];
@@ -117,11 +120,10 @@ async function readStates(
   { layout, keys }: { readonly layout: Layout; readonly keys: readonly Held[] },
   options?: RequestOptions,
 ): Promise<readonly HolderState[]> {
-  const toStatusPaths = (some: readonly Held[]) => some.map(({ record }) => layout.status(record.taskId));
+  const toStatusPath = ({ record }: Held) => layout.status(record.taskId);
   // A key outlives its task, so a holder that has started has usually finished, and one read shows that.
   const started = keys.filter(({ marks, record }) => !marks.includes(record.taskId));
-  const hasStatus = await existAll(client, toStatusPaths(started), options);
-  const finished = new Set(started.filter((_, at) => hasStatus[at]));
+  const finished = new Set(await selectExisting(client, { items: started, toPath: toStatusPath }, options));
   const open = keys.filter((key) => !finished.has(key));
   // In the order of a task's life: a request is deleted with the write of the status, and the spec after that.
   const exists = await existAll(
@@ -133,7 +135,7 @@ async function readStates(
   const cancelled = new Set(open.filter((_, at) => exists[3 * at]));
   const withSpec = new Set(open.filter((key, at) => exists[3 * at + 2] && !finished.has(key)));
   const throttled = [...finished].filter(({ record }) => record.storedUntil !== undefined);
-  const statuses = byKey(throttled, await readOutlines(client, toStatusPaths(throttled), options));
+  const statuses = byKey(throttled, await readOutlines(client, throttled.map(toStatusPath), options));
   // The marker is written before the task is deleted, so it is read last.
   const deleted = keys.filter(
     (key) => key.record.storedUntil !== undefined && !withSpec.has(key) && statuses.get(key)?.ok !== true,
@@ -155,8 +157,8 @@ function byKey<T>(keys: readonly Held[], values: readonly T[]): ReadonlyMap<Held
 }
 
 function hasUndoneStatus(result: ReadResult | undefined): boolean {
-  const status = result && toRecordResult('status', result, decodeStatus);
-  return status?.kind === 'found' && isUndone(status.value);
+  const status = result && findRecord('status', result);
+  return status !== undefined && isUndone(status);
 }
 
 interface Deletion {
@@ -192,24 +194,16 @@ async function readMarkedKeys(
   { layout, hashes }: KeysToRead,
   options?: RequestOptions,
 ): Promise<readonly Held[]> {
-  const parts = hashes.flatMap((hash): ReadPart[] => {
-    const path = layout.unique(hash);
-    return [
-      { op: 'getData', path },
-      { op: 'getChildren', path },
-    ];
-  });
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  const paths = hashes.map(layout.unique);
+  const results = await readParts(client, { op: ['getData', 'getChildren'], paths }, options);
   return hashes.flatMap((hash, i) => heldBy(hash, results[2 * i], results[2 * i + 1]));
 }
 
 function heldBy(hash: string, record: ReadResult | undefined, marks: ReadResult | undefined): readonly Held[] {
-  const found = toRecordResult('unique', record, decodeUnique);
-  if (found.kind === 'unreadable') throw found.error;
-  if (found.kind === 'missing' || record === undefined || !('stat' in record)) return [];
+  const found = requireReadable('unique', record);
+  if (found === undefined || record === undefined || !('stat' in record)) return [];
   const { mtime } = record.stat;
   const stored = resolveThrottle(found.value, mtime);
   const value = stored.storedSince === 0 ? { ...stored, storedSince: mtime } : stored;
-  const children = marks !== undefined && 'children' in marks ? marks.children : [];
-  return [{ hash, record: value, version: found.version, marks: children as readonly TaskId[] }];
+  return [{ hash, record: value, version: found.version, marks: toNames(marks) as readonly TaskId[] }];
 }

@@ -1,13 +1,10 @@
-import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
-import { decodeUnique, type FoundKey, findThrottleEnd, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
-import type { PrimaryStore } from '../primary/primary-store.ts';
-import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from '../reads/read-records.ts';
+import type { RequestOptions } from '@reeve/client';
+import { type FoundKey, findThrottleEnd, isTaskId, type TaskId } from '@reeve/tasks';
+import type { PrimaryTarget } from '../primary/primary-store.ts';
+import { findRecord, listSmall, readSmall, selectExisting } from '../reads/read-records.ts';
 import { readKeys } from './key-holders.ts';
 
-export interface KeySearch {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
+export interface KeySearch extends PrimaryTarget {
   /** One of `buckets`. */
   readonly bucket: string;
   /** The primary's cached view. It saves reads, and is verified before anything is deleted. */
@@ -21,22 +18,18 @@ export async function sweepKeys(
   options?: RequestOptions,
 ): Promise<Record<'checked' | 'deleted', number>> {
   const { client, layout, store, bucket, isGone, now } = search;
-  const [listed] = await client.multiRead([{ op: 'getChildren', path: `${layout.uniques}/${bucket}` }], options);
-  const hashes = listed !== undefined && 'children' in listed ? listed.children : [];
-  const parts = hashes.map((hash): ReadPart => ({ op: 'getData', path: layout.unique(hash) }));
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  const [hashes = []] = await listSmall(client, [`${layout.uniques}/${bucket}`], options);
+  const results = await readSmall(client, hashes.map(layout.unique), options);
   const suspects = hashes.filter((_, i) => {
-    const record = toRecordResult('unique', results[i], decodeUnique);
-    return record.kind === 'found' && isGone(record.value.taskId);
+    const record = findRecord('unique', results[i]);
+    return record !== undefined && isGone(record.taskId);
   });
   if (suspects.length === 0) return { checked: hashes.length, deleted: 0 };
   const found = [...(await readKeys(client, { layout, hashes: suspects }, options))];
   const unheld = found.filter(([, key]) => key.task === 'gone' && findThrottleEnd(key) <= now);
   // The next holder learns from the key that a cancelled predecessor may still be cleaning up, or that an older payload waits.
   const predecessors = unheld.flatMap(([, key]) => listPredecessors(key));
-  const paths = predecessors.map((taskId) => layout.task(taskId));
-  const exists = await existAll(client, paths, options);
-  const remaining = new Set(predecessors.filter((_, at) => exists[at]));
+  const remaining = await selectExisting(client, { items: predecessors, toPath: layout.task }, options);
   const stale = unheld.filter(([, key]) => !listPredecessors(key).some((taskId) => remaining.has(taskId)));
   const toParts = ([hash, { marks, version }]: readonly [string, FoundKey]) => [
     ...marks.map((taskId) => ({ op: 'delete' as const, path: layout.unstarted(hash, taskId) })),

@@ -1,6 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
-  decodeUnique,
   hasYielded,
   isDebounced,
   type Layout,
@@ -32,13 +31,10 @@ export async function markSuperseded<Task extends Assigned>(
       : [],
   );
   if (retries.length === 0) return tasks;
-  const results = await readAll(
-    client,
-    retries.map(({ path }) => path),
-    options,
-  );
+  const paths = retries.map(({ path }) => path);
+  const results = await readAll(client, paths, options);
   const superseded = retries.filter(({ taskId }, at) => {
-    const holder = toRecordResult('unique', results[at], decodeUnique);
+    const holder = toRecordResult('unique', results[at]);
     // A key is deleted only after its holder, which must then have been a newer task.
     return holder.kind === 'missing' || (holder.kind === 'found' && holder.value.taskId !== taskId);
   });

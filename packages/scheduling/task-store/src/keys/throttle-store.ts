@@ -1,5 +1,5 @@
 import { ignoreCodes } from '@reeve/base';
-import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   type BreakerTarget,
   bucketOfName,
@@ -19,7 +19,7 @@ import {
   unescapeName,
 } from '@reeve/tasks';
 import { writeMulti } from '../multi-write.ts';
-import { readParts, SMALL_READS_PER_REQUEST } from '../reads/read-records.ts';
+import { readParts, readSmall, toNames, toZnode } from '../reads/read-records.ts';
 
 /** This many lists of up to 1 MB fit into one reply. */
 const LISTS_PER_REQUEST = 8;
@@ -82,10 +82,10 @@ export class ThrottleReader {
     const folder = openBreakersPath(this.#layout);
     const names = await this.#client.getChildren(folder, this.#options).catch(ignoreCodes('no_node'));
     const targets = (names ?? []).toSorted().flatMap((name) => parseBucketId(unescapeName(name)) ?? []);
-    const results = await this.#readData(targets.map((target) => openBreakerPath(this.#layout, target)));
-    return results.flatMap((result, at) =>
+    const paths = targets.map((target) => openBreakerPath(this.#layout, target));
+    return (await readSmall(this.#client, paths, this.#options)).flatMap((result, at) =>
       'data' in result
-        ? [{ ...(targets[at] as BreakerTarget), ...decodeOpenRecord(result.data, result.stat.ctime) }]
+        ? { ...(targets[at] as BreakerTarget), ...decodeOpenRecord(result.data, result.stat.ctime) }
         : [],
     );
   }
@@ -97,27 +97,21 @@ export class ThrottleReader {
 
   /** Reads the usage of token buckets; undefined if a record is missing or damaged. */
   async readUsage(bucketIds: readonly string[]): Promise<readonly (RateUsage | undefined)[]> {
-    const results = await this.#readData(bucketIds.map((id) => throttlePath(this.#layout, id)));
+    const paths = bucketIds.map((id) => throttlePath(this.#layout, id));
+    const results = await readSmall(this.#client, paths, this.#options);
     return results.map((result) => ('data' in result ? decodeThrottle(result.data, result.stat.mtime) : undefined));
   }
 
   /** Most folders are empty, and one request can check the stats of all. */
   async #list(parent: string, names: readonly string[]): Promise<readonly { folder: string; name: string }[]> {
     const folders = names.map((name) => `${parent}/${name}`);
-    const stats = await this.#readData(folders);
-    const filled = folders.filter((_, at) => {
-      const result = stats[at];
-      return result !== undefined && 'stat' in result && result.stat.numChildren > 0;
-    });
-    const parts = filled.map((path): ReadPart => ({ op: 'getChildren', path }));
-    const lists = await readParts(this.#client, { parts, perRequest: LISTS_PER_REQUEST }, this.#options);
-    return lists.flatMap((list, at) =>
-      'children' in list ? list.children.map((name) => ({ folder: filled[at] as string, name })) : [],
+    const stats = await readSmall(this.#client, folders, this.#options);
+    const paths = folders.filter((_, at) => toZnode(stats[at])?.stat.numChildren);
+    const lists = await readParts(
+      this.#client,
+      { op: 'getChildren', paths, perRequest: LISTS_PER_REQUEST },
+      this.#options,
     );
-  }
-
-  #readData(paths: readonly string[]): ReturnType<typeof readParts> {
-    const parts = paths.map((path): ReadPart => ({ op: 'getData', path }));
-    return readParts(this.#client, { parts, perRequest: SMALL_READS_PER_REQUEST }, this.#options);
+    return lists.flatMap((list, at) => toNames(list).map((name) => ({ folder: paths[at] as string, name })));
   }
 }

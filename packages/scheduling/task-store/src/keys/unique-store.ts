@@ -1,12 +1,10 @@
 import { codeOf } from '@reeve/base';
-import type { Coordination, ReadPart, RequestOptions, TransactionPart } from '@reeve/client';
+import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   buildClaimedSpec,
   buildClaimParts,
   type Claim,
   decideClaim,
-  decodeStatus,
-  decodeUnique,
   type FoundKey,
   hasSerialKey,
   isHolding,
@@ -23,10 +21,10 @@ import {
   type UniqueKey,
 } from '@reeve/tasks';
 import { toFenceParts } from '../families/record-pages.ts';
-import { type MultiWrite, writeMulti } from '../multi-write.ts';
+import { type MultiWrite, type Refusals, writeMulti } from '../multi-write.ts';
 import { planSubscriptions } from '../primary/owed-notices.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from '../reads/read-records.ts';
+import { readStatusOutlines } from '../reads/read-pages.ts';
+import { existAll, readSmall, selectExisting, toRecordResult } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { type Receipt, readReceipts, toReceiptParts } from '../tasks/receipts.ts';
 import { isRepeatOf, type RepeatingTask } from '../tasks/repeated-throttles.ts';
@@ -71,7 +69,7 @@ interface EncodedClaim extends Claim, Pick<LinkedTask, 'page'> {
 }
 
 /** `writeMulti` with its client. */
-type WriteTasks = <T>(batch: MultiWrite<T>) => Promise<readonly (Refusal | undefined)[]>;
+type WriteTasks = <T>(batch: MultiWrite<T>) => Promise<Refusals>;
 
 /** Submits deduplicated tasks: at most one unfinished task per key, besides those that are being cancelled. */
 export class UniqueStore {
@@ -106,16 +104,8 @@ export class UniqueStore {
       const hash = keyHash(task);
       const found = keys.get(hash);
       if (decideClaim(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
-      if (!claims.has(hash))
-        claims.set(hash, {
-          taskId: task.taskId,
-          spec: task.spec,
-          page: task.page,
-          found,
-          at,
-          data: encoded[at] as Buffer,
-          receipt,
-        });
+      const { taskId, spec, page } = task;
+      claims.getOrInsert(hash, { taskId, spec, page, found, at, data: encoded[at] as Buffer, receipt });
       return undefined;
     });
     const { existing, created } = await this.#write([...claims.values()], options);
@@ -123,7 +113,10 @@ export class UniqueStore {
     const late = tasks.filter(({ spec }, at) => isLate(at) && spec.unique.ifTaken === undefined);
     const winners = await this.#winners(late, keys, options);
     for (const [at, task] of tasks.entries()) if (isLate(at)) holders[at] = winners.get(task.taskId);
-    for (const at of await this.#submittedBefore(tasks, holders, options)) existing.add(at);
+    // An earlier attempt may have submitted a task that finds its key taken.
+    const taken = [...tasks.keys()].filter((at) => holders[at] !== undefined);
+    const toPath = (at: number) => this.#layout.task((tasks[at] as UniqueTask).taskId);
+    for (const at of await selectExisting(this.#client, { items: taken, toPath }, options)) existing.add(at);
     return tasks.map((task, at) => {
       const [by, found] = [holders[at], keys.get(keyHash(task))];
       // An earlier attempt has taken the key. Its task may have been deleted since the key was read.
@@ -165,10 +158,8 @@ export class UniqueStore {
       });
     };
     // Another submit has joined with the same URL, and one webhook serves both.
-    const subscribed = await write(
-      joins.filter(({ receipt, subscription }) => receipt ?? subscription),
-      toParts,
-    );
+    const stored = joins.filter(({ receipt, subscription }) => receipt ?? subscription);
+    const subscribed = await write(stored, toParts);
     await write(subscribed, toReceipt);
     return joins.map((join) => refused.get(join) ?? 'stored');
   }
@@ -193,9 +184,8 @@ export class UniqueStore {
     for (const task of tasks.filter(({ spec }) => spec.unique.expectLatest?.includes('@'))) {
       const found = keys.get(keyHash(task));
       if (found?.task !== 'finished') continue;
-      const [result] = await readOutlines(this.#client, [this.#layout.status(found.taskId)], options);
-      const status = toRecordResult('status', result, decodeStatus);
-      if (status.kind === 'found') keys.set(keyHash(task), { ...found, finishedAt: status.value.finishedAt });
+      const [status] = await readStatusOutlines(target, [found.taskId], options);
+      if (status?.kind === 'found') keys.set(keyHash(task), { ...found, finishedAt: status.value.finishedAt });
     }
     return keys;
   }
@@ -209,29 +199,16 @@ export class UniqueStore {
     before: ReadonlyMap<string, FoundKey>,
     options?: RequestOptions,
   ): Promise<ReadonlyMap<TaskId, TaskId>> {
-    const parts = late.map((task): ReadPart => ({ op: 'getData', path: this.#layout.unique(keyHash(task)) }));
-    const results = await readParts(this.#client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+    const results = await readSmall(this.#client, late.map(keyHash).map(this.#layout.unique), options);
     const winners = new Map<TaskId, TaskId>();
     for (const [i, task] of late.entries()) {
-      const after = toRecordResult('unique', results[i], decodeUnique);
+      const after = toRecordResult('unique', results[i]);
       const known = before.get(keyHash(task));
       if (after.kind !== 'found') continue;
       const isNew = after.value.taskId !== known?.taskId || after.version !== known.version;
       if (isNew) winners.set(task.taskId, after.value.taskId);
     }
     return winners;
-  }
-
-  /** Returns the indexes of tasks that found their key taken, but that an earlier attempt had submitted. */
-  async #submittedBefore(
-    tasks: readonly UniqueTask[],
-    holders: readonly (TaskId | undefined)[],
-    options?: RequestOptions,
-  ): Promise<readonly number[]> {
-    const late = [...tasks.keys()].filter((at) => holders[at] !== undefined);
-    const paths = late.map((at) => this.#layout.task((tasks[at] as UniqueTask).taskId));
-    const existing = await existAll(this.#client, paths, options);
-    return late.filter((_, i) => existing[i]);
   }
 
   /** Writes tasks with their keys. Returns the indexes of those that now exist, and of those that it has created. */

@@ -4,7 +4,7 @@ import type { Coordination, ReadResult } from '@reeve/client';
 import { type Layout, parseSignalAuditEntries, type SignalAuditEntry } from '@reeve/tasks';
 import { type AuditDetails, type AuditEntry, describeRoute, toAuditEntry, toGapEntry } from '@reeve/tasks/audit';
 import { toSignalEntry } from '../audit/signal-entry.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readAll, toZnode } from '../reads/read-records.ts';
 
 /*
  * Version 1.2 keeps two short lists: its consoles write `audit`, and its masters `signal-audit`. Their entries have no ids,
@@ -50,10 +50,6 @@ export async function readAuditLists(client: Coordination, layout: Layout): Prom
   };
 }
 
-function dataOf(result: ReadResult | undefined): Buffer | null {
-  return result !== undefined && 'data' in result ? result.data : null;
-}
-
 /** Returns each list's entries that are new or have grown, oldest first, after a gap if it has lost some unseen. */
 export function findUncopied(
   logs: AuditLists,
@@ -87,7 +83,7 @@ function listEntries({ signals, changes }: AuditLists): ReadonlyMap<string, read
     const twins = seen.get(hash) ?? 0;
     seen.set(hash, twins + 1);
     const entry = build(`${hash}${twins}`);
-    if (lists.get(list)?.push(entry) === undefined) lists.set(list, [entry]);
+    lists.getOrInsert(list, []).push(entry);
   };
   for (const signal of signals.toReversed()) {
     const { source, by, taskId, name, at, isVerified } = signal;
@@ -135,5 +131,5 @@ function toConsoleEntries({ entries }: AuditDetails): ConsoleEntry[] {
 }
 
 function parse(result: ReadResult | undefined): AuditDetails {
-  return Object(tryParseJson(dataOf(result)));
+  return Object(tryParseJson(toZnode(result)?.data ?? null));
 }

@@ -1,6 +1,7 @@
 import { tryParseJson } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import type { Layout } from '@reeve/tasks';
+import { readAll, readZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 
 /** The version of the data that this release writes. It is that of the last of `STEPS`. */
@@ -36,8 +37,7 @@ export async function readDataRecord(
   layout: Layout,
   options?: RequestOptions,
 ): Promise<DataRecord> {
-  const [result] = await client.multiRead([{ op: 'getData', path: layout.dataVersion }], options);
-  return toDataRecord(layout, result);
+  return toDataRecord(layout, await readZnode(client, layout.dataVersion, options));
 }
 
 /** @throws TaskStoreError `data_not_migrated` */
@@ -52,7 +52,6 @@ export async function requireCurrentData(
   options?: RequestOptions,
 ): Promise<void> {
   // A new root gets its version before its `primary`.
-  const parts = [layout.primary, layout.dataVersion].map((path) => ({ op: 'getData', path }) as const);
-  const [primary, stored] = await client.multiRead(parts, options);
+  const [primary, stored] = await readAll(client, [layout.primary, layout.dataVersion], options);
   if (primary?.ok === true) requireMigrated(layout, toDataRecord(layout, stored));
 }

@@ -2,8 +2,9 @@
 
 import { isRecord, tryParseJson } from '@reeve/base';
 import type { FamilyEntry, RunHalt, StepFailure } from '@reeve/tasks';
-import type { FamilyTask, Target } from '../families/family-task.ts';
+import type { FamilyTask } from '../families/family-task.ts';
 import { readAll } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 
 /** The index of a step as a whole. */
 const WHOLE_STEP = -1;

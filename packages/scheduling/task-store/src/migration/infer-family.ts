@@ -4,22 +4,14 @@
  * whose `resumes` lists the runs of its predecessors; a record numbers those runs -1, -2 and so on, from the newest.
  */
 
-import {
-  type ChildLink,
-  decodeJournal,
-  type FamilyEntry,
-  findValue,
-  isTaskId,
-  type Layout,
-  listOwnTasks,
-  type TaskId,
-} from '@reeve/tasks';
+import { type ChildLink, type FamilyEntry, isTaskId, type Layout, listOwnTasks, type TaskId } from '@reeve/tasks';
 import { childId, type Parent } from '../families/child-id.ts';
-import { type FamilyTask, readFamilyOutlines, type Target } from '../families/family-task.ts';
+import { type FamilyTask, readFamilyOutlines } from '../families/family-task.ts';
 import { readResumes } from '../families/predecessors.ts';
 import { listFolders } from '../journals/journal-folders.ts';
 import { readJournal } from '../journals/read-journal.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { findRecord, readAll } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { readCheckpoint } from './former-checkpoint.ts';
 import type { TaskSurvey } from './task-survey.ts';
 
@@ -67,7 +59,7 @@ function toSubject(entry: FamilyEntry): string {
 
 async function readJournalHead({ client, layout }: Target, { taskId }: FamilyTask) {
   const [stored] = await readAll(client, [layout.stepsOf(taskId)]);
-  return findValue(toRecordResult('journal', stored, decodeJournal));
+  return findRecord('journal', stored);
 }
 
 async function inferChildren(

@@ -1,7 +1,7 @@
 import { codeOf, formatNames, ignoreCodes, messageOf, tryParseJson } from '@reeve/base';
 import { addPlainFolders, listRequiredFolders } from '../cluster/initialise.ts';
-import type { Target } from '../families/family-task.ts';
 import type { PrimaryStore } from '../primary/primary-store.ts';
+import type { Target } from '../target.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { DATA_VERSION, encodeDataRecord, readDataRecord } from './data-version.ts';
 import type { MigrationContext } from './migration-step.ts';

@@ -1,5 +1,5 @@
 import type { TransactionPart } from '@reeve/client';
-import type { Target } from '../families/family-task.ts';
+import type { Target } from '../target.ts';
 import type { DataRecord } from './data-version.ts';
 import type { TaskSurvey } from './task-survey.ts';
 

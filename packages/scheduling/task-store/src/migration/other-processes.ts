@@ -1,8 +1,8 @@
 import { ignoreCodes, PROTOCOL, tryParseJson } from '@reeve/base';
 import { HistoryLayout } from '@reeve/tasks';
-import type { Target } from '../families/family-task.ts';
 import { listFolders } from '../journals/journal-folders.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readZnodes } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 
 export interface OtherProcess {
   /** Such as "the master on host-1 (process 7)". */
@@ -34,14 +34,9 @@ export async function listOtherProcesses(target: Target): Promise<readonly Other
 async function listOthers({ client }: Target, folder: string) {
   // Not every role may list the history processes.
   const names = (await client.getChildren(folder).catch(ignoreCodes('no_node', 'no_auth'))) ?? [];
-  const results = await readAll(
-    client,
-    names.map((name) => `${folder}/${name}`),
-  );
-  return names.flatMap((name, at) => {
-    const result = results[at];
-    if (result === undefined || !('data' in result)) return [];
-    const { v, host, pid } = Object(tryParseJson(result.data));
-    return v === PROTOCOL ? [] : { name, place: `on ${host} (process ${pid})` };
+  const paths = names.map((name) => `${folder}/${name}`);
+  return (await readZnodes(client, paths)).flatMap(({ at, data }) => {
+    const { v, host, pid } = Object(tryParseJson(data));
+    return v === PROTOCOL ? [] : { name: names[at] as string, place: `on ${host} (process ${pid})` };
   });
 }

@@ -6,7 +6,7 @@ import { encodeRecordOwner, type TaskId, toPagePart } from '@reeve/tasks';
 import { type FamilyTask, readFamilyOutlines, readFamilyTask } from '../families/family-task.ts';
 import { PageWriter, readStoredRecord } from '../families/record-pages.ts';
 import { addBucket, listFolders } from '../journals/journal-folders.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readAll, toZnode } from '../reads/read-records.ts';
 import { inferMissing } from './infer-family.ts';
 import type { MigrationContext } from './migration-step.ts';
 
@@ -18,10 +18,7 @@ export async function recordFamilies(context: MigrationContext): Promise<void> {
   const { client, layout } = context;
   const { workflows, children } = await context.surveyTasks();
   for (const taskIds of chunk([...new Set([...workflows, ...children.keys()])], PARENTS_PER_BATCH)) {
-    const heads = await readAll(
-      client,
-      taskIds.map((taskId) => layout.linksOf(taskId)),
-    );
+    const heads = await readAll(client, taskIds.map(layout.linksOf));
     const headsById = new Map(taskIds.map((taskId, at) => [taskId, heads[at]]));
     const parents = await readFamilyOutlines(context, taskIds);
     const incomplete = parents.filter((parent) => !isComplete(context, parent, headsById.get(parent.taskId)));
@@ -35,7 +32,7 @@ export async function recordFamilies(context: MigrationContext): Promise<void> {
 
 /** Reeve 1.3 noted in a record since when all primaries had kept records, and removed that note for a worker of 1.2. */
 function isComplete({ found }: MigrationContext, { spec }: FamilyTask, head: ReadResult | undefined): boolean {
-  const owner = Object(head !== undefined && 'data' in head ? tryParseJson(head.data) : undefined);
+  const owner = Object(tryParseJson(toZnode(head)?.data ?? null));
   return (
     owner.submittedAt === spec.submittedAt &&
     owner.familiesSince !== undefined &&

@@ -1,9 +1,9 @@
 import { chunk } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
-import { decodeSignal, encodeSignal, findValue, parseSignalName } from '@reeve/tasks';
+import { encodeRecord, parseSignalName } from '@reeve/tasks';
 import { readFamilyOutlines } from '../families/family-task.ts';
 import { listFolders } from '../journals/journal-folders.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { findRecord, readAll } from '../reads/read-records.ts';
 import type { MigrationContext } from './migration-step.ts';
 
 const WORKFLOWS_PER_BATCH = 500;
@@ -15,20 +15,19 @@ const WORKFLOWS_PER_BATCH = 500;
 export async function recordSignalRuns(context: MigrationContext): Promise<void> {
   const { client, layout } = context;
   for (const taskIds of chunk((await context.surveyTasks()).workflows, WORKFLOWS_PER_BATCH)) {
-    const listings = await listFolders(
-      client,
-      taskIds.map((taskId) => layout.signalsOf(taskId)),
-    );
+    const listings = await listFolders(client, taskIds.map(layout.signalsOf));
     const pending = new Map(taskIds.map((taskId, at) => [taskId, listings[at]?.filter(parseSignalName) ?? []]));
     const signalled = taskIds.filter((taskId) => pending.get(taskId)?.length);
     for (const { taskId, run, znode } of await readFamilyOutlines(context, signalled)) {
       if (run === 0) continue;
       const paths = pending.get(taskId)?.map((name) => `${layout.signalsOf(taskId)}/${name}`) ?? [];
       const items = (await readAll(client, paths)).flatMap((result, at): TransactionPart[][] => {
-        const signal = findValue(toRecordResult('signal', result, decodeSignal));
+        const signal = findRecord('signal', result);
         if (signal === undefined || (signal.run ?? signal.sentIn) !== undefined) return [];
         if (!('stat' in result) || result.stat.czxid <= znode.stat.mzxid) return [];
-        return [[{ op: 'setData', path: paths[at] as string, data: encodeSignal({ ...signal, sentIn: run }) }]];
+        return [
+          [{ op: 'setData', path: paths[at] as string, data: encodeRecord('signal', { ...signal, sentIn: run }) }],
+        ];
       });
       await context.write(items);
     }

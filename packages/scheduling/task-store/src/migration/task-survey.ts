@@ -1,9 +1,9 @@
 import { chunk } from '@reeve/base';
 import { findValue, isWorkflow, type TaskId } from '@reeve/tasks';
-import type { Target } from '../families/family-task.ts';
 import { listAllTasks } from '../families/id-scan.ts';
 import { readOutlines } from '../reads/read-pages.ts';
 import { toSpecResult } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 
 const SPECS_PER_READ = 5_000;
 

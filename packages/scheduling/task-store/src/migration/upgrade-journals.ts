@@ -1,6 +1,6 @@
 import { chunk, eachLimited } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
-import { type ChildLink, encodeStep, FamilyRecord, RecordError, readSubmitRun } from '@reeve/tasks';
+import { type ChildLink, encodeRecord, FamilyRecord, RecordError, readSubmitRun } from '@reeve/tasks';
 import { type FamilyTask, readFamilyOutlines } from '../families/family-task.ts';
 import { listAllTasks } from '../families/id-scan.ts';
 import { readStoredRecord } from '../families/record-pages.ts';
@@ -66,7 +66,7 @@ async function planUpgrade(context: MigrationContext, task: FamilyTask): Promise
     ...upgraded
       .filter((entry) => entry !== before.get(entry.name))
       .map((entry): TransactionPart => {
-        const write = { path: toPath(entry.name), data: encodeStep(entry) };
+        const write = { path: toPath(entry.name), data: encodeRecord('step', entry) };
         return before.has(entry.name) ? { op: 'setData', ...write } : { op: 'create', ...write };
       }),
     ...entries.flatMap(({ name }) => (remaining.has(name) ? [] : ({ op: 'delete', path: toPath(name) } as const))),

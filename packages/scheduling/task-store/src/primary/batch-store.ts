@@ -3,17 +3,25 @@ import type { Coordination, RequestOptions, TransactionPart } from '@reeve/clien
 import type { Decision, GivenBatch } from '@reeve/scheduler';
 import {
   type Assignment,
-  decodeBatch,
   encodeAssignment,
-  encodeBatch,
+  encodeRecord,
   FIRST_ATTEMPT,
   type Layout,
   type TaskId,
   toBatchAssignment,
 } from '@reeve/tasks';
 import { countFitting, ITEM_BYTES_MAX, measureParts, REQUESTS_IN_FLIGHT } from '../multi-write.ts';
-import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from '../reads/read-records.ts';
-import type { PrimaryStore } from './primary-store.ts';
+import {
+  existAll,
+  findRecord,
+  listSmall,
+  readAll,
+  readZnode,
+  selectExisting,
+  toRecordResult,
+} from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
+import type { PrimaryStore, PrimaryTarget } from './primary-store.ts';
 
 /** The minimum size of a batch, unless its plan is large. */
 const BATCH_TASKS_MIN = 16;
@@ -45,7 +53,7 @@ export class BatchStore {
   readonly #primary: PrimaryStore;
   #given = 0;
 
-  constructor({ client, layout, store }: BatchStoreOptions) {
+  constructor({ client, layout, store }: PrimaryTarget) {
     this.#client = client;
     this.#layout = layout;
     this.#primary = store;
@@ -54,11 +62,8 @@ export class BatchStore {
   /** Creates the missing batch folders of these workers. */
   async addFolders(workerIds: readonly string[]): Promise<void> {
     const layout = this.#layout;
-    const exists = await existAll(
-      this.#client,
-      workerIds.map((workerId) => layout.batchesOf(workerId)),
-    );
-    const items = workerIds.filter((_, at) => exists[at] !== true);
+    const existing = await selectExisting(this.#client, { items: workerIds, toPath: layout.batchesOf });
+    const items = workerIds.filter((workerId) => !existing.has(workerId));
     // Check that the worker is alive: a dead worker's folders may already be cleaned up, and a new one would leak.
     const toParts = (workerId: string) => [
       { op: 'check' as const, path: layout.worker(workerId) },
@@ -79,7 +84,7 @@ export class BatchStore {
       const { bundle } = assignment;
       const record = { taskIds: decisions.map(({ taskId }) => taskId), ...(bundle && { bundle }) };
       const name = `${this.#primary.epoch}-${this.#given}`;
-      parts.push({ op: 'create', path: this.#layout.batch(workerId, name), data: encodeBatch(record) });
+      parts.push({ op: 'create', path: this.#layout.batch(workerId, name), data: encodeRecord('batch', record) });
       for (const { taskId, unstarted } of decisions) {
         if (unstarted !== undefined) parts.push({ op: 'delete', path: this.#layout.unstarted(unstarted, taskId) });
       }
@@ -91,10 +96,8 @@ export class BatchStore {
 
   /** The maximum batch size: the multi that dissolves it creates an assignment, with its ACL, for each task. */
   tasksMax({ workerId, taskId, assignment }: Pick<Decision, 'workerId' | 'taskId'> & Partial<Decision>): number {
-    return countFitting(
-      this.#client,
-      this.#assignSingly({ ...assignment, workerId, name: `${this.#primary.epoch}-${this.#given}` }, [taskId]),
-    );
+    const name = `${this.#primary.epoch}-${this.#given}`;
+    return countFitting(this.#client, this.#assignSingly({ ...assignment, workerId, name }, [taskId]));
   }
 
   /** Replaces batches with single assignments of their remaining tasks. */
@@ -138,26 +141,14 @@ export class BatchStore {
   }
 }
 
-export interface BatchStoreOptions {
-  readonly client: Coordination;
-  readonly layout: Layout;
-  readonly store: PrimaryStore;
-}
-
 /** Splits decisions into batches and single assignments. */
 export function sortDecisions(decisions: readonly Decision[]): SortedDecisions {
   const byWorker = new Map<string, Decision[]>();
   const single: Decision[] = [];
   for (const decision of decisions) {
-    if (decision.batch === undefined) {
-      single.push(decision);
-      continue;
-    }
+    if (decision.batch === undefined) single.push(decision);
     // A bundle has one worker.
-    const owner = decision.assignment.bundle?.id ?? decision.workerId;
-    const known = byWorker.get(owner);
-    if (known === undefined) byWorker.set(owner, [decision]);
-    else known.push(decision);
+    else byWorker.getOrInsert(decision.assignment.bundle?.id ?? decision.workerId, []).push(decision);
   }
   const together: (readonly Decision[])[] = [];
   const tasksMin = decisions.length >= LARGE_PLAN.decisionsMin ? LARGE_PLAN.batchTasksMin : BATCH_TASKS_MIN;
@@ -177,23 +168,16 @@ export async function readBatches(
   layout: Layout,
   options?: RequestOptions,
 ): Promise<readonly FoundBatch[]> {
-  const [workerIds = []] = await listAll(client, [layout.batches], options);
-  const folders = await listAll(
-    client,
-    workerIds.map((workerId) => layout.batchesOf(workerId)),
-    options,
-  );
+  const [workerIds = []] = await listSmall(client, [layout.batches], options);
+  const folders = await listSmall(client, workerIds.map(layout.batchesOf), options);
   const found = folders.flatMap((names, at) => {
     const workerId = workerIds[at] as string;
     return names.toSorted(newestFirst).map((name) => ({ workerId, name }));
   });
-  const results = await readAll(
-    client,
-    found.map(({ workerId, name }) => layout.batch(workerId, name)),
-    options,
-  );
+  const paths = found.map(({ workerId, name }) => layout.batch(workerId, name));
+  const results = await readAll(client, paths, options);
   return found.flatMap((batch, at) => {
-    const record = toRecordResult('batch', results[at], decodeBatch);
+    const record = toRecordResult('batch', results[at]);
     if (record.kind === 'unreadable') return [{ ...batch, taskIds: [], since: 0, fence: 0 }];
     return record.kind === 'found' ? [{ ...batch, ...record.value, since: record.ctime, fence: record.czxid }] : [];
   });
@@ -205,22 +189,19 @@ export async function readBatchAt(
   path: string,
   options?: RequestOptions,
 ): Promise<readonly TaskId[]> {
-  const [result] = await readAll(client, [path], options);
-  const found = toRecordResult('batch', result, decodeBatch);
-  return found.kind === 'found' ? found.value.taskIds : [];
+  return findRecord('batch', await readZnode(client, path, options))?.taskIds ?? [];
 }
 
 /** Finds the batch assignment of a task that is unfinished and has no assignment of its own. */
 export async function findBatched(
-  client: Coordination,
-  { layout, taskId, living }: { readonly layout: Layout; readonly taskId: TaskId; readonly living: readonly string[] },
+  { client, layout }: Target,
+  { taskId, living }: { readonly taskId: TaskId; readonly living: readonly string[] },
   options?: RequestOptions,
 ): Promise<(Assignment & Pick<FoundBatch, 'workerId' | 'since' | 'fence'>) | undefined> {
   const batches = await readBatches(client, layout, options);
   const batch = batches.find(({ workerId, taskIds }) => living.includes(workerId) && taskIds.includes(taskId));
-  if (batch === undefined) return undefined;
-  const [isOver, isRetried] = await existAll(client, [layout.status(taskId), layout.retry(taskId)], options);
-  if (isOver === true || isRetried === true) return undefined;
+  if (batch === undefined || (await dropEnded({ client, layout }, [{ taskId }], options)).length === 0)
+    return undefined;
   const { workerId, since, fence } = batch;
   return { ...FIRST_ATTEMPT, workerId, since, fence };
 }
@@ -233,33 +214,27 @@ export async function readBatchedTasks(
 ): Promise<ReadonlyMap<TaskId, FoundBatch>> {
   const batches = await readBatches(client, layout, options);
   if (batches.length === 0) return new Map();
-  const [living = []] = await listAll(client, [layout.workers], options);
+  const [living = []] = await listSmall(client, [layout.workers], options);
   const owners = batches.filter(({ workerId }) => living.includes(workerId));
   const given = owners.flatMap((batch) => batch.taskIds.map((taskId) => ({ taskId, batch })));
-  const ended = await existAll(
-    client,
-    given.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]),
-    options,
-  );
-  const open = given.filter((_, at) => ended[2 * at] !== true && ended[2 * at + 1] !== true);
+  const open = await dropEnded({ client, layout }, given, options);
   return new Map(open.map(({ taskId, batch }) => [taskId, batch]));
 }
 
-async function listAll(
-  client: Coordination,
-  paths: readonly string[],
+/** Leaves out the tasks whose attempt in a batch has ended: those with a status or a retry record. */
+export async function dropEnded<Task extends { readonly taskId: TaskId }>(
+  { client, layout }: Target,
+  tasks: readonly Task[],
   options?: RequestOptions,
-): Promise<readonly (readonly string[])[]> {
-  const parts = paths.map((path) => ({ op: 'getChildren', path }) as const);
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
-  return results.map((result) => ('children' in result ? result.children : []));
+): Promise<readonly Task[]> {
+  const paths = tasks.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]);
+  const exists = await existAll(client, paths, options);
+  return tasks.filter((_, at) => !exists[2 * at] && !exists[2 * at + 1]);
 }
 
 /** A name is the epoch and a sequence number. */
 function newestFirst(a: string, b: string): number {
-  const [[termA = 0, placeA = 0], [termB = 0, placeB = 0]] = [a, b].map((name) => name.split('-').map(Number)) as [
-    number[],
-    number[],
-  ];
+  const [termA = 0, placeA = 0] = a.split('-').map(Number);
+  const [termB = 0, placeB = 0] = b.split('-').map(Number);
   return termB - termA || placeB - placeA;
 }

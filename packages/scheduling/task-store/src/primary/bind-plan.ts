@@ -1,13 +1,11 @@
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import type { Layout } from '@reeve/tasks';
+import type { RequestOptions } from '@reeve/client';
 import { addBucket } from '../journals/journal-folders.ts';
 import { writeOne } from '../multi-write.ts';
 import { existAll } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import type { RunChange, RunWrite, TaskRun } from '../tasks/run-guard.ts';
 
-interface Binding {
-  readonly client: Coordination;
-  readonly layout: Layout;
+interface Binding extends Target {
   readonly submittedAt: number;
 }
 
@@ -30,18 +28,14 @@ export function bindPlan(plan: RunChange['plan'], binding: Binding, options: Req
 }
 
 /** Returns its path. After a conflict it is missing, so the write is refused and planned again. */
-async function addReceipt(
-  { client, layout }: Binding,
-  { taskId, znode }: TaskRun,
-  options: RequestOptions,
-): Promise<string> {
+async function addReceipt({ client, layout }: Target, { taskId, znode }: TaskRun, options: RequestOptions) {
   const folder = layout.signalsOf(taskId);
   const path = `${folder}/~task-${znode.stat.czxid}`;
   const [hasFolder, hasReceipt, isFinished] = await existAll(client, [folder, path, layout.status(taskId)], options);
   if (hasReceipt || isFinished) return path;
   if (!hasFolder) await addBucket(client, layout.signals, taskId);
   const creates = (hasFolder ? [path] : [folder, path]).map(
-    (one): TransactionPart => ({ op: 'create', path: one, data: null }),
+    (one) => ({ op: 'create', path: one, data: null }) as const,
   );
   await writeOne(client, [{ op: 'check', path: layout.task(taskId) }, ...creates], options);
   return path;

@@ -1,20 +1,19 @@
-import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import type { ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import type { FinishedLink } from '@reeve/scheduler';
 import {
   type Cancellation,
-  decodeStatus,
   findStandingCancellation,
   type HandlerCall,
   hasCleanUpSteps,
-  type Layout,
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
 import { readOutlines, readPages } from '../reads/read-pages.ts';
 import { toRecordResult, toSpecResult } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { runNumber } from '../tasks/run-guard.ts';
 import { planCancelRequest, toCancellation, toChildCancellation } from '../workers/cancel-requests.ts';
-import type { PrimaryStore } from './primary-store.ts';
+import type { PrimaryTarget } from './primary-store.ts';
 
 /** Only nesting makes a list this long, and the primary finds the nearer ancestors through their parents. */
 const ANCESTORS_STORED_MAX = 32;
@@ -49,31 +48,24 @@ interface ReachedChild {
 
 /** The primary's reads and writes that pass a cancellation on to children. */
 export class CascadeStore {
-  readonly #client: Coordination;
-  readonly #layout: Layout;
-  readonly #store: PrimaryStore;
+  readonly #target: PrimaryTarget;
 
-  constructor({ client, layout, store }: { client: Coordination; layout: Layout; store: PrimaryStore }) {
-    this.#client = client;
-    this.#layout = layout;
-    this.#store = store;
+  constructor(target: PrimaryTarget) {
+    this.#target = target;
   }
 
   async readParents(taskIds: readonly TaskId[]): Promise<ReadParents> {
-    const layout = this.#layout;
-    const results = await readOutlines(
-      this.#client,
-      taskIds.flatMap((id) => [layout.cancel(id), layout.status(id)]),
-    );
+    const { client, layout } = this.#target;
+    const paths = taskIds.flatMap((id) => [layout.cancel(id), layout.status(id)]);
+    const results = await readOutlines(client, paths);
     const finishedChildren: TaskId[] = [];
     const cancelled = taskIds.flatMap((taskId, at): CancelledTask[] => {
       const request = toCancellation(results[2 * at]);
-      const status = toRecordResult('status', results[2 * at + 1], decodeStatus);
-      if (status.kind !== 'found') {
+      const status = toRecordResult('status', results[2 * at + 1]);
+      if (status.kind !== 'found')
         return request
           ? [{ taskId, cancellation: request, proof: layout.cancel(taskId), finishedZxid: undefined }]
           : [];
-      }
       // Only a worker records the parent in a status.
       if (status.value.parent !== undefined || status.value.outcome !== 'succeeded') finishedChildren.push(taskId);
       const cancellation = findStandingCancellation(status.value, request);
@@ -85,9 +77,9 @@ export class CascadeStore {
 
   /** Returns those of the workflows that would only wait for their steps after a cancellation. */
   async dropWithCleanUps(taskIds: readonly TaskId[]): Promise<readonly TaskId[]> {
+    const { client, layout } = this.#target;
     const found: TaskId[] = [];
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    for await (const { start, results } of readPages(this.#client, paths)) {
+    for await (const { start, results } of readPages(client, taskIds.map(layout.task))) {
       for (const [at, result] of results.entries()) {
         const spec = toSpecResult(result);
         if (spec.kind === 'found' && !hasCleanUpSteps(spec.value.work as HandlerCall))
@@ -99,8 +91,7 @@ export class CascadeStore {
 
   /** Returns the links of those finished tasks through which a cascade passes. */
   async readLinks(taskIds: readonly TaskId[]): Promise<readonly FinishedLink[]> {
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    const tasks = await readOutlines(this.#client, paths);
+    const tasks = await readOutlines(this.#target.client, taskIds.map(this.#target.layout.task));
     return taskIds.flatMap((taskId, at) => {
       const spec = toSpecResult(tasks[at]);
       if (spec.kind !== 'found' || spec.value.parent === undefined || spec.value.attached === false) return [];
@@ -110,29 +101,28 @@ export class CascadeStore {
 
   /** Requests the cancellation of children, which inherit `by`, `force` and `cascade`. */
   async cancelChildren(children: readonly ReachedChild[]): Promise<CascadeResult> {
-    const layout = this.#layout;
-    const results = await readOutlines(
-      this.#client,
-      children.flatMap(({ taskId }) => [layout.task(taskId), layout.cancel(taskId)]),
-    );
+    const { client, layout, store } = this.#target;
+    const paths = children.flatMap(({ taskId }) => [layout.task(taskId), layout.cancel(taskId)]);
+    const results = await readOutlines(client, paths);
     const items = children
       .map((child, at) => ({ child, parts: this.#plan(child, results[2 * at], results[2 * at + 1]) }))
       .filter(({ parts }) => parts.length > 0);
-    const refusals = await this.#store.write({ items, toParts: ({ parts }) => parts });
+    const refusals = await store.write({ items, toParts: ({ parts }) => parts });
     const changed = items.filter((_, at) => refusals[at] !== undefined).map(({ child }) => child.parent.taskId);
     return { count: items.length - changed.length, changed };
   }
 
   #plan({ parent, taskId }: ReachedChild, task?: ReadResult, request?: ReadResult): readonly TransactionPart[] {
     const spec = toSpecResult(task);
-    if (spec.kind !== 'found' || isRetriedSince(task, parent.finishedZxid ?? Infinity)) return [];
+    // A cancellation spares a child that an operator has retried after its parent had finished.
+    if (spec.kind !== 'found' || findRetriedZxid(task) > (parent.finishedZxid ?? Infinity)) return [];
     const cancellation = toChildCancellation(parent, spec.value);
-    const writes = planCancelRequest(this.#layout.cancel(taskId), cancellation, request);
+    const writes = planCancelRequest(this.#target.layout.cancel(taskId), cancellation, request);
     if (writes.length === 0) return [];
     // A manual retry of either task deletes the proof or raises the version.
     return [
       { op: 'check', path: parent.proof },
-      { op: 'check', path: this.#layout.task(taskId), version: spec.version },
+      { op: 'check', path: this.#target.layout.task(taskId), version: spec.version },
       ...writes,
     ];
   }
@@ -143,7 +133,7 @@ export class CascadeStore {
  * of tasks that each submit their successor. A cancelled one stays, because its cascade may be on its way.
  */
 export async function readAncestors(
-  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  { client, layout }: Target,
   { taskId, spec: { parent, ancestors = [], attached } }: { readonly taskId: TaskId; readonly spec: TaskSpec },
   options?: RequestOptions,
 ): Promise<readonly TaskId[]> {
@@ -155,7 +145,7 @@ export async function readAncestors(
   const kept = line.filter((_, at) => {
     const task = results[3 * at];
     const request = toCancellation(results[3 * at + 1]);
-    const status = toRecordResult('status', results[3 * at + 2], decodeStatus);
+    const status = toRecordResult('status', results[3 * at + 2]);
     // A cancellation spares a task that an operator has retried since, and its descendants.
     const isCancelling =
       status.kind === 'found' &&
@@ -165,11 +155,6 @@ export async function readAncestors(
     return at > 0 && task?.ok === true && (status.kind === 'missing' || isCancelling);
   });
   return kept.slice(-ANCESTORS_STORED_MAX);
-}
-
-/** Whether an operator has retried a child after its parent had finished. The parent's cancellation then spares it. */
-function isRetriedSince(task: ReadResult | undefined, finishedZxid: number): boolean {
-  return findRetriedZxid(task) > finishedZxid;
 }
 
 /** Returns 0 for a task in its first run. */

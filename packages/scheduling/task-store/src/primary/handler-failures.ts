@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { decodeCounts, type HandlerFailures, type Layout } from '@reeve/tasks';
-import { readAll } from '../reads/read-records.ts';
+import { readZnode } from '../reads/read-records.ts';
 
 /** Reads the failures that a primary has published last, whichever term that was. */
 export async function readHandlerFailures(
@@ -8,6 +8,6 @@ export async function readHandlerFailures(
   layout: Layout,
   request?: RequestOptions,
 ): Promise<readonly HandlerFailures[]> {
-  const [found] = await readAll(client, [layout.counts], request);
-  return (found !== undefined && 'data' in found ? decodeCounts(found.data)?.failures : undefined) ?? [];
+  const counts = await readZnode(client, layout.counts, request);
+  return (counts && decodeCounts(counts.data)?.failures) ?? [];
 }

@@ -1,10 +1,8 @@
-import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
+import type { RequestOptions, TransactionPart } from '@reeve/client';
 import {
   bucketOf,
   buildCompletionNotice,
-  decodeStatus,
   findValue,
-  type Layout,
   type NewTask,
   newTaskParts,
   parseMarkName,
@@ -13,31 +11,31 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { listFolders } from '../journals/journal-folders.ts';
-import type { WriteItems } from '../multi-write.ts';
-import { readOutlines, readPages } from '../reads/read-pages.ts';
-import { existAll, readAll, toRecordResult, toSpecResult } from '../reads/read-records.ts';
-import type { TaskRun } from '../tasks/run-guard.ts';
+import { readPages, readSpecOutlines } from '../reads/read-pages.ts';
+import { existAll, findRecord, readAll, selectExisting, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
+import { type TaskRun, toRunCheck, type WriteTarget } from '../tasks/run-guard.ts';
 
 /**
  * Plans the notifications that the primary has not yet created for finished runs. A retry or deletion writes them
  * itself, because it removes the status that they report.
  */
 export async function planOwedNotices(
-  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  { client, layout }: Target,
   runs: readonly TaskRun[],
   options: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, readonly TransactionPart[]>> {
   const tasks = runs.flatMap(({ taskId, spec }) => (spec?.notify === undefined ? [] : [{ taskId, spec }]));
   if (tasks.length === 0) return new Map();
-  const markers = tasks.map(({ taskId }) => layout.notice(taskId));
-  const isMarked = await existAll(client, markers, options);
-  const marked = tasks.filter((_, at) => isMarked[at]);
+  const marked = [
+    ...(await selectExisting(client, { items: tasks, toPath: ({ taskId }) => layout.notice(taskId) }, options)),
+  ];
   const paths = marked.map(({ taskId }) => layout.status(taskId));
   const owed: { readonly taskId: TaskId; readonly notice: NewTask }[] = [];
   for await (const { start, results } of readPages(client, paths, options)) {
     for (const [at, result] of results.entries()) {
       const task = marked[start + at] as NewTask;
-      const status = findValue(toRecordResult('status', result, decodeStatus));
+      const status = findRecord('status', result);
       const notice = status && buildCompletionNotice(task, { status, now: Date.now() });
       if (notice !== undefined) owed.push({ taskId: task.taskId, notice });
     }
@@ -60,7 +58,7 @@ export async function planOwedNotices(
  * before a retry or deletion. A task can have more of them than fit into the transaction of that change.
  */
 export async function notifyJoiners(
-  { client, layout, write }: { readonly client: Coordination; readonly layout: Layout; readonly write: WriteItems },
+  { client, layout, write }: WriteTarget,
   runs: readonly TaskRun[],
   options: RequestOptions,
 ): Promise<void> {
@@ -73,21 +71,19 @@ export async function notifyJoiners(
   const paths = marks.map(({ taskId }) => layout.status(taskId));
   for await (const { start, results } of readPages(client, paths, options)) {
     const page = marks.slice(start, start + results.length);
-    const urls = await readAll(
-      client,
-      page.map(({ path }) => path),
-      options,
-    );
+    const markPaths = page.map(({ path }) => path);
+    const urls = await readAll(client, markPaths, options);
     const items = page.flatMap(({ path, taskId, hash }, at): TransactionPart[][] => {
       const { spec, znode } = joinable.get(taskId) as TaskRun;
-      const status = findValue(toRecordResult('status', results[at], decodeStatus));
-      const stored = urls[at];
-      const url = stored !== undefined && 'data' in stored ? String(stored.data) : undefined;
+      const status = findRecord('status', results[at]);
+      const stored = toZnode(urls[at]);
+      const url = stored && String(stored.data);
       // The task's own notification serves a submit with the same URL.
       if (spec === undefined || status === undefined || url === undefined || url === spec.notify) return [];
       const notice = buildCompletionNotice({ taskId, spec }, { status, now: Date.now(), subscription: { url, hash } });
-      const isSameRun = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
-      return [[isSameRun, { op: 'delete', path }, ...newTaskParts(layout, notice as NewTask)]];
+      return [
+        [toRunCheck(layout, { taskId, znode }), { op: 'delete', path }, ...newTaskParts(layout, notice as NewTask)],
+      ];
     });
     // A refusal means that the primary or another caller was first.
     await write({ items, toParts: (parts) => parts }, options);
@@ -99,21 +95,19 @@ export async function notifyJoiners(
  * For a finished one it is the notification itself, because the task could be deleted before the primary sees a marker.
  */
 export async function planSubscriptions(
-  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  { client, layout }: Target,
   joins: readonly { readonly holder: TaskId; readonly subscription: Subscription }[],
   options?: RequestOptions,
 ): Promise<readonly (readonly TransactionPart[])[]> {
   const holders = [...new Set(joins.map(({ holder }) => holder))];
-  const paths = holders.map((holder) => layout.task(holder));
-  const specs = (await readOutlines(client, paths, options)).map((result) => findValue(toSpecResult(result)));
+  const specs = (await readSpecOutlines({ client, layout }, holders, options)).map(findValue);
   const planned = joins.map(({ holder, subscription }): readonly TransactionPart[] => [
     subscriptionMark(layout, holder, subscription),
   ]);
-  const statusPaths = holders.map((holder) => layout.status(holder));
-  for await (const { start, results } of readPages(client, statusPaths, options)) {
+  for await (const { start, results } of readPages(client, holders.map(layout.status), options)) {
     for (const [at, result] of results.entries()) {
       const [taskId, spec] = [holders[start + at] as TaskId, specs[start + at]];
-      const status = findValue(toRecordResult('status', result, decodeStatus));
+      const status = findRecord('status', result);
       if (spec === undefined || status === undefined) continue;
       for (const [index, { holder, subscription }] of joins.entries()) {
         const notice =

@@ -4,19 +4,11 @@ import type { Decision, PendingTask, TaskRecords, TaskView } from '@reeve/schedu
 import {
   type Assignment,
   type Cancellation,
-  type CancellationRequest,
-  changedSpec,
   DEADLINE_EXCEEDED,
-  decodeAssignment,
-  decodeCancellation,
   decodeEarlierOutcomes,
-  decodeRetry,
-  decodeStatus,
-  decodeUnique,
-  decodeWorker,
   encodeAssignment,
-  encodeCancellation,
   encodePrimary,
+  encodeRecord,
   encodeStatus,
   findValue,
   type HistoryGap,
@@ -25,8 +17,6 @@ import {
   type Layout,
   type PrimaryRecord,
   type RecordResult,
-  type Refusal,
-  type RetryRecord,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -34,17 +24,17 @@ import {
   type WorkerRecord,
 } from '@reeve/tasks';
 import { findFormerReaders, type ReadTask } from '../families/former-readers.ts';
-import { listRecordZnodes } from '../families/record-pages.ts';
 import { planHorizon } from '../history/history-horizon.ts';
 import { appendGap, toArchivedZxid } from '../history/history-store.ts';
-import { measureJournal, planJournalDeletes } from '../journals/journal-folders.ts';
-import { JoinStore } from '../keys/join-store.ts';
-import { failedMultiPart, type MultiWrite, writeMulti } from '../multi-write.ts';
-import { readDataLengths, readOutlines } from '../reads/read-pages.ts';
-import { readAll, toQuietWrite, toRecordResult, toSpecResult } from '../reads/read-records.ts';
+import { listForDeletion, measureJournal, planJournalDeletes } from '../journals/journal-folders.ts';
+import { listJoiners } from '../keys/join-store.ts';
+import { failedMultiPart, type MultiWrite, type Refusals, writeMulti } from '../multi-write.ts';
+import { readDataLengths, readOutlines, readSpecOutlines, readStatusOutlines } from '../reads/read-pages.ts';
+import { findRecord, type Results, readAll, readRecords, readZnode, toZnode } from '../reads/read-records.ts';
 import { readWaitingTasks } from '../reads/read-waiting-tasks.ts';
+import type { Target } from '../target.ts';
 import { TaskStoreError } from '../task-store-error.ts';
-import { NO_VERSION, planFirstPin } from '../tasks/pin-writes.ts';
+import { planFirstPin, planOnce, planSpecWrites } from '../tasks/pin-writes.ts';
 import type { SpecCache } from '../tasks/spec-cache.ts';
 import { readFinishedRequests } from '../workers/cancel-requests.ts';
 import { type OwnedCompletion, writeCompletions } from '../workers/completion-store.ts';
@@ -84,7 +74,15 @@ const READS_IN_FLIGHT = 64;
 /** Attempts to write a cancellation into an assignment that its worker updates concurrently. */
 const RELAY_TRIES = 3;
 
-type Refusals = readonly (Refusal | undefined)[];
+/** What the functions of a primary work with. */
+export interface PrimaryTarget extends Target {
+  readonly store: PrimaryStore;
+}
+
+export interface TimedTarget extends PrimaryTarget {
+  /** On the coordinators' clock. */
+  readonly now: () => number;
+}
 
 /**
  * The primary's reads and writes. Every write is a multi that first checks the version of `/reeve/primary` (invariant
@@ -93,6 +91,7 @@ type Refusals = readonly (Refusal | undefined)[];
 export class PrimaryStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
+  readonly #target: Target;
   readonly #fence: readonly TransactionPart[];
   /** The version of `/reeve/primary` that this master wrote: its fencing token. */
   readonly epoch: number;
@@ -102,6 +101,7 @@ export class PrimaryStore {
   private constructor(client: Coordination, layout: Layout, { epoch, since }: Pick<PrimaryStore, 'epoch' | 'since'>) {
     this.#client = client;
     this.#layout = layout;
+    this.#target = { client, layout };
     this.epoch = epoch;
     this.since = since;
     this.#fence = [{ op: 'check', path: layout.primary, version: epoch }];
@@ -155,27 +155,16 @@ export class PrimaryStore {
    * `no_auth`, that the roles have to be applied again.
    */
   async markOnce(taskIds: readonly TaskId[]): Promise<Refusals> {
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    const results = await readAll(this.#client, paths);
-    const writes = paths.map((path, at): TransactionPart => {
-      const result = results[at];
-      const spec = findValue(toSpecResult(result));
-      // A task that was deleted and submitted again is refused too.
-      if (spec === undefined || result === undefined || !('data' in result))
-        return { op: 'check', path, version: NO_VERSION };
-      const { version } = result.stat;
-      if (spec.repeat === 'once') return { op: 'check', path, version };
-      const handlerOnce = toQuietWrite(spec, result);
-      return { op: 'setData', path, data: changedSpec(result.data, { handlerOnce }), version };
-    });
+    const writes = await planSpecWrites(this.#target, taskIds, planOnce);
     return this.write({ items: writes, toParts: (part) => [part], skipsDenied: true });
   }
 
   /** Pins waiting tasks to the releases of their workers. Idempotent. Refusals are as for `markOnce`. */
   async pin(tasks: readonly Pick<Decision, 'taskId' | 'pin'>[]): Promise<Refusals> {
-    const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
-    const results = await readAll(this.#client, paths);
-    const writes = paths.map((path, at) => planFirstPin(path, results[at], tasks[at]?.pin as string));
+    const taskIds = tasks.map(({ taskId }) => taskId);
+    const writes = await planSpecWrites(this.#target, taskIds, (task, at) =>
+      planFirstPin(task, tasks[at]?.pin as string),
+    );
     return this.write({ items: writes, toParts: (part) => [part], skipsDenied: true });
   }
 
@@ -187,15 +176,12 @@ export class PrimaryStore {
 
   /** Returns those of the departed workers that were stopped gracefully. */
   readStops(workerIds: readonly string[]): Promise<ReadonlyMap<string, WorkerStop>> {
-    return readWorkerStops(this.#client, { layout: this.#layout, workerIds });
+    return readWorkerStops(this.#target, workerIds);
   }
 
   /** Deletes assignments that never started. Their tasks wait again, with no attempt counted. */
   async takeBack(keys: readonly AssignmentKey[], options?: RequestOptions): Promise<void> {
-    const toParts = ({ workerId, taskId }: AssignmentKey) => [
-      { op: 'delete' as const, path: this.#layout.assignment(workerId, taskId) },
-    ];
-    await this.write({ items: keys, toParts }, options);
+    await this.write({ items: keys.map(this.#toAssignmentPath), toParts: toDelete }, options);
   }
 
   /** Finishes waiting tasks, such as cancelled ones, and deletes their cancellation requests. */
@@ -220,23 +206,20 @@ export class PrimaryStore {
   /** Returns the assignments that were modified concurrently. */
   async #relay(keys: readonly AssignmentKey[], options?: RequestOptions): Promise<readonly AssignmentKey[]> {
     const found = await this.readAssignments(keys, options);
-    const requests = await this.readCancellations(
-      keys.map(({ taskId }) => taskId),
-      options,
-    );
-    const open: Relay[] = [];
-    for (const [i, key] of keys.entries()) {
+    const taskIds = keys.map(({ taskId }) => taskId);
+    const requests = await this.readCancellations(taskIds, options);
+    const open = keys.flatMap((key, i) => {
       const read = found[i];
-      if (read?.kind !== 'found' || read.value.cancel === 'requested') continue;
+      if (read?.kind !== 'found' || read.value.cancel === 'requested') return [];
       const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(requests[i]?.request) });
-      open.push({ key, path: this.#layout.assignment(key.workerId, key.taskId), data, version: read.version });
-    }
-    const toParts = ({ key, path, data, version }: Relay): TransactionPart[] => [
-      // A manual retry deletes the request with the run that it was meant for.
-      { op: 'check', path: this.#layout.cancel(key.taskId) },
-      { op: 'setData', path, data, version },
-    ];
-    const refusals = await this.write({ items: open, toParts }, options);
+      const parts: TransactionPart[] = [
+        // A manual retry deletes the request with the run that it was meant for.
+        { op: 'check', path: this.#layout.cancel(key.taskId) },
+        { op: 'setData', path: this.#toAssignmentPath(key), data, version: read.version },
+      ];
+      return { key, parts };
+    });
+    const refusals = await this.write({ items: open, toParts: ({ parts }) => parts }, options);
     return open.filter((_, i) => refusals[i]?.code === 'bad_version').map(({ key }) => key);
   }
 
@@ -247,11 +230,7 @@ export class PrimaryStore {
   async tidy(views: readonly TaskView[], options?: RequestOptions): Promise<readonly TaskView[]> {
     const layout = this.#layout;
     const cancelled = views.filter(({ finished, cancelRequested }) => finished && cancelRequested);
-    const requests = await readFinishedRequests(
-      { client: this.#client, layout },
-      cancelled.map(({ taskId }) => taskId),
-      options,
-    );
+    const requests = await readFinishedRequests(this.#target, cancelled, options);
     const items = views.flatMap((view): TransactionPart[][] => {
       if (view.phase !== 'finished' && view.phase !== 'absent') return [];
       // Once a manual retry has deleted the status, these paths belong to the new run.
@@ -263,12 +242,10 @@ export class PrimaryStore {
       });
     });
     await this.write({ items, toParts: (parts) => parts }, options);
-    const journals = await this.#planJournalDeletes(
-      views.filter(({ phase }) => phase === 'absent'),
-      options,
-    );
+    const absent = views.filter(({ phase }) => phase === 'absent');
+    const journals = await this.#planJournalDeletes(absent, options);
     // A task with the same id may have been submitted and signalled before the listing.
-    const orphans = views.filter(({ taskId, phase }) => phase === 'absent' && journals.has(taskId));
+    const orphans = absent.filter(({ taskId }) => journals.has(taskId));
     await this.write({ items: orphans, toParts: ({ taskId }) => journals.get(taskId) ?? [] }, options);
     await this.#deleteFamilyZnodes(views, options);
     return cancelled.filter(({ taskId }) => requests.get(taskId)?.isNeeded);
@@ -278,21 +255,16 @@ export class PrimaryStore {
     const layout = this.#layout;
     const select = (flag: 'hasLinks' | 'hasRequest') =>
       views.flatMap((view) => (view.phase === 'absent' && view[flag] ? view.taskId : []));
-    const records = await listRecordZnodes({ client: this.#client, layout }, select('hasLinks'), options);
-    const items = [...records, ...select('hasRequest').map((taskId) => layout.request(taskId))];
+    // A record may not fit into one transaction.
+    const records = await listForDeletion(this.#client, select('hasLinks').map(layout.linksOf), options);
+    const items = [...records.flat(), ...select('hasRequest').map(layout.request)];
     // A wrong ACL must not end the term. The znodes stay until the roles are applied again.
-    await this.write({ items, toParts: (path) => [{ op: 'delete', path }], ordered: true, skipsDenied: true }, options);
+    await this.write({ items, toParts: toDelete, ordered: true, skipsDenied: true }, options);
   }
 
   /** Leaves out the signals that have to be passed on first, so the deletion of their folder is refused with `not_empty`. */
-  async #planJournalDeletes(
-    views: readonly TaskView[],
-    options?: RequestOptions,
-  ): ReturnType<typeof planJournalDeletes> {
-    const taskIds = views
-      .filter(({ hasJournal, hasSignals, hasStreams }) => hasJournal || hasSignals || hasStreams)
-      .map(({ taskId }) => taskId);
-    const deletes = await planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
+  async #planJournalDeletes(views: readonly TaskView[], options?: RequestOptions) {
+    const deletes = await planJournalDeletes(this.#target, views.filter(hasJournalZnodes), options);
     return new Map([...deletes].map(([taskId, parts]) => [taskId, parts.filter(({ path }) => !isStartSignal(path))]));
   }
 
@@ -304,7 +276,7 @@ export class PrimaryStore {
 
   /** Requests the cancellation of tasks that have passed their deadline, unless their spec has been written since `version`. */
   cancelOverdue(tasks: readonly { readonly taskId: TaskId; readonly version: number }[]): Promise<Refusals> {
-    const data = encodeCancellation({ reason: DEADLINE_EXCEEDED });
+    const data = encodeRecord('cancellation', { reason: DEADLINE_EXCEEDED });
     const toParts = ({ taskId, version }: (typeof tasks)[number]): TransactionPart[] => [
       { op: 'check', path: this.#layout.task(taskId), version },
       { op: 'create', path: this.#layout.cancel(taskId), data },
@@ -313,33 +285,25 @@ export class PrimaryStore {
   }
 
   /** Reads specs without their large payloads. */
-  async readSpecs(taskIds: readonly TaskId[]): Promise<readonly RecordResult<TaskSpec>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    return (await readOutlines(this.#client, paths)).map(toSpecResult);
+  readSpecs(taskIds: readonly TaskId[]): Results<TaskSpec> {
+    return readSpecOutlines(this.#target, taskIds);
   }
 
   /** Returns the workflows whose current run is the retry of one that ended with `undoFailed`. */
   async findRetriedOpenUndos(taskIds: readonly TaskId[]): Promise<ReadonlySet<TaskId>> {
-    const znodes = await readOutlines(
-      this.#client,
-      taskIds.map((taskId) => this.#layout.task(taskId)),
-    );
-    const isOpen = (at: number) => {
-      const znode = znodes[at];
-      return znode !== undefined && 'data' in znode && decodeEarlierOutcomes(znode.data).hadOpenUndo;
-    };
-    return new Set(taskIds.filter((_, at) => isOpen(at)));
+    const znodes = (await readOutlines(this.#client, taskIds.map(this.#layout.task))).map(toZnode);
+    return new Set(taskIds.filter((_, at) => decodeEarlierOutcomes(znodes[at]?.data ?? null).hadOpenUndo));
   }
 
   /** Returns the tasks that have joined each of these by its deduplication key. */
   readJoiners(views: readonly TaskView[]): Promise<ReadonlyMap<TaskId, readonly TaskId[]>> {
     const taskIds = views.filter(({ hasSignals }) => hasSignals).map(({ taskId }) => taskId);
-    return new JoinStore(this.#client, this.#layout).listJoiners(taskIds);
+    return listJoiners(this.#target, taskIds);
   }
 
   /** See `findFormerReaders`. */
   readFormerReaders(tasks: readonly ReadTask[]): Promise<readonly (readonly TaskId[])[]> {
-    return findFormerReaders({ client: this.#client, layout: this.#layout }, tasks);
+    return findFormerReaders(this.#target, tasks);
   }
 
   /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */
@@ -350,15 +314,15 @@ export class PrimaryStore {
       // Delete the status last, or the task would appear to be waiting.
       const task = view.hasSpec ? [layout.task(view.taskId)] : [];
       const paths = [...task, ...leftovers(layout, view), layout.status(view.taskId)];
-      return [...(journals.get(view.taskId) ?? []), ...paths.map((path) => ({ op: 'delete' as const, path }))];
+      return [...(journals.get(view.taskId) ?? []), ...paths.flatMap(toDelete)];
     };
     return this.write({ items: views, toParts }, options);
   }
 
   /** Returns the zxid up to which statuses are archived, or undefined if the namespace has no history. */
   async readArchivedZxid(): Promise<number | undefined> {
-    const [cursor] = await readAll(this.#client, [new HistoryLayout(this.#layout.root).cursor]);
-    return cursor !== undefined && 'data' in cursor ? toArchivedZxid(cursor) : undefined;
+    const cursor = await readZnode(this.#client, new HistoryLayout(this.#layout.root).cursor);
+    return cursor && toArchivedZxid(cursor);
   }
 
   /** Call before deleting tasks that history keeps, so that a submit with one of their ids asks history. */
@@ -378,104 +342,65 @@ export class PrimaryStore {
 
   /** Deletes the folders of dead workers, unless they are not empty. */
   async removeFolders(workerIds: readonly string[], options?: RequestOptions): Promise<void> {
-    const toParts = (path: string) => [{ op: 'delete' as const, path }];
-    const batches = workerIds.map((workerId) => this.#layout.batchesOf(workerId));
-    const refusals = await this.write({ items: batches, toParts }, options);
+    const refusals = await this.write({ items: workerIds.map(this.#layout.batchesOf), toParts: toDelete }, options);
     // Delete the assignment folder last, because finding it triggers the cleanup of both.
     const left = workerIds.filter((_, at) => refusals[at]?.code !== 'not_empty');
-    await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), toParts }, options);
+    await this.write({ items: left.map(this.#layout.assignmentsOf), toParts: toDelete }, options);
   }
 
   /** Reads the unread records of tasks in bulk. Large specs lose their payloads. */
   readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskRecords[]> {
-    return readWaitingTasks({ client: this.#client, layout: this.#layout }, tasks, options);
+    return readWaitingTasks(this.#target, tasks, options);
   }
 
   /** Reads the records of deduplication keys. */
-  async readKeys(hashes: readonly string[]): Promise<readonly RecordResult<UniqueRecord>[]> {
-    const paths = hashes.map((hash) => this.#layout.unique(hash));
-    return (await readAll(this.#client, paths)).map((result) => toRecordResult('unique', result, decodeUnique));
+  readKeys(hashes: readonly string[]): Results<UniqueRecord> {
+    return readRecords(this.#client, { name: 'unique', paths: hashes.map(this.#layout.unique) });
   }
 
-  async readWorkers(
-    workerIds: readonly string[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<WorkerRecord>[]> {
-    const results = await readAll(
-      this.#client,
-      workerIds.map((workerId) => this.#layout.worker(workerId)),
-      options,
-    );
-    return results.map((result) => toRecordResult('worker', result, decodeWorker));
+  readWorkers(workerIds: readonly string[], options?: RequestOptions): Results<WorkerRecord> {
+    return readRecords(this.#client, { name: 'worker', paths: workerIds.map(this.#layout.worker) }, options);
   }
 
-  async readAssignments(
-    keys: readonly AssignmentKey[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<Assignment>[]> {
-    const paths = keys.map(({ workerId, taskId }) => this.#layout.assignment(workerId, taskId));
-    const results = await readAll(this.#client, paths, options);
-    return results.map((result) => toRecordResult('assignment', result, decodeAssignment));
+  readAssignments(keys: readonly AssignmentKey[], options?: RequestOptions): Results<Assignment> {
+    return readRecords(this.#client, { name: 'assignment', paths: keys.map(this.#toAssignmentPath) }, options);
   }
 
   /** Reads each task's retry record; undefined if it is missing or unreadable. */
-  async readRetries(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly (RetryRecord | undefined)[]> {
-    const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) =>
-      findValue(toRecordResult('retry', result, decodeRetry)),
-    );
+  async readRetries(taskIds: readonly TaskId[], options?: RequestOptions) {
+    const paths = taskIds.map(this.#layout.retry);
+    return (await readRecords(this.#client, { name: 'retry', paths }, options)).map(findValue);
   }
 
   /** Reads each task's cancellation request. `request` is undefined if it is missing, empty or unreadable. */
-  async readCancellations(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly { readonly request: CancellationRequest | undefined; readonly version: number | undefined }[]> {
-    const paths = taskIds.map((taskId) => this.#layout.cancel(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => ({
-      request: findValue(toRecordResult('cancellation', result, decodeCancellation)),
+  async readCancellations(taskIds: readonly TaskId[], options?: RequestOptions) {
+    return (await readAll(this.#client, taskIds.map(this.#layout.cancel), options)).map((result) => ({
+      request: findRecord('cancellation', result),
       version: 'stat' in result ? result.stat.version : undefined,
     }));
   }
 
   /** Reads the statuses of tasks, including their parents, but without large results. */
-  async readStatuses(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<TaskStatus>[]> {
-    const read = (paths: readonly string[]) => readOutlines(this.#client, paths, options);
-    const found = await read(taskIds.map((taskId) => this.#layout.status(taskId)));
-    const statuses = found.map((result) => toRecordResult('status', result, decodeStatus));
+  async readStatuses(taskIds: readonly TaskId[], options?: RequestOptions): Results<TaskStatus> {
+    const statuses = await readStatusOutlines(this.#target, taskIds, options);
     const parentUnknown = taskIds.filter((_, i) => mayHideParent(statuses[i]));
     if (parentUnknown.length === 0) return statuses;
-    const specs = await read(parentUnknown.map((taskId) => this.#layout.task(taskId)));
-    const specById = new Map(specs.map((result, i) => [parentUnknown[i], toSpecResult(result)]));
+    const specs = await readSpecOutlines(this.#target, parentUnknown, options);
+    const specById = new Map(specs.map((spec, i) => [parentUnknown[i], spec]));
     return statuses.map((status, i) => withParent(status, specById.get(taskIds[i])));
   }
 
   /** Returns the combined size of each task's spec, status, journal, signals and streams. */
   async readSizes(views: readonly TaskView[], options?: RequestOptions): Promise<readonly number[]> {
-    const [client, layout] = [this.#client, this.#layout];
+    const taskIds = views.map(({ taskId }) => taskId);
     const measure = (kind: 'task' | 'status') =>
-      readDataLengths(
-        client,
-        views.map(({ taskId }) => layout[kind](taskId)),
-        options,
-      );
+      readDataLengths(this.#client, taskIds.map(this.#layout[kind]), options);
     const [specs, statuses] = await Promise.all([measure('task'), measure('status')]);
     const sizes = specs.map((bytes, at) => bytes + (statuses[at] ?? 0));
-    await eachLimited(
-      views.entries(),
-      READS_IN_FLIGHT,
-      async ([at, { taskId, hasJournal, hasSignals, hasStreams }]) => {
-        if (!hasJournal && !hasSignals && !hasStreams) return;
-        const journalBytes = await measureJournal(client, { layout, taskId }, options);
-        sizes[at] = (sizes[at] ?? 0) + journalBytes;
-      },
-    );
+    await eachLimited(views.entries(), READS_IN_FLIGHT, async ([at, view]) => {
+      if (hasJournalZnodes(view))
+        sizes[at] = (sizes[at] ?? 0) + (await measureJournal(this.#target, view.taskId, options));
+    });
     return sizes;
   }
 
@@ -488,25 +413,10 @@ export class PrimaryStore {
 
   /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
   write<T>(batch: Omit<MultiWrite<T>, 'prefix' | 'suffix'>, options?: RequestOptions): Promise<Refusals> {
-    const {
-      items,
-      toParts,
-      ordered = false,
-      skipsWhenFull = false,
-      skipsDenied = false,
-      skipsThrottled = false,
-    } = batch;
-    const write = {
-      items,
-      toParts,
-      ordered,
-      skipsWhenFull,
-      skipsDenied,
-      skipsThrottled,
-      prefix: this.#fence,
-    } satisfies Required<Omit<MultiWrite<T>, 'suffix'>>;
-    return this.#fenced(() => writeMulti(this.#client, write, options));
+    return this.#fenced(() => writeMulti(this.#client, { ...batch, prefix: this.#fence }, options));
   }
+
+  readonly #toAssignmentPath = ({ workerId, taskId }: AssignmentKey) => this.#layout.assignment(workerId, taskId);
 
   async #fenced(write: () => Promise<Refusals>): Promise<Refusals> {
     try {
@@ -518,7 +428,9 @@ export class PrimaryStore {
   }
 }
 
-type Relay = { readonly key: AssignmentKey; readonly path: string; readonly data: Buffer; readonly version: number };
+function toDelete(path: string): readonly TransactionPart[] {
+  return [{ op: 'delete', path }];
+}
 
 /**
  * A worker records the host and the parent in a status. A status written without a worker, and some stored ones, lack the parent, which is then only in the spec.
@@ -539,6 +451,10 @@ function withParent(
 /** Returns the optional `cancellation` field of a record. */
 export function cancellationField(cancellation: Cancellation | undefined): { readonly cancellation?: Cancellation } {
   return cancellation === undefined ? {} : { cancellation };
+}
+
+function hasJournalZnodes({ hasJournal, hasSignals, hasStreams }: TaskView): boolean {
+  return hasJournal || hasSignals || hasStreams;
 }
 
 function leftovers(

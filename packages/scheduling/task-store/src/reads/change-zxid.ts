@@ -1,6 +1,6 @@
-import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
+import type { Coordination, RequestOptions } from '@reeve/client';
 import { buckets, type Layout } from '@reeve/tasks';
-import { readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { listSmall, readSmall } from './read-records.ts';
 
 const BUCKETED = ['tasks', 'statuses', 'retries'] as const;
 const BY_WORKER = ['assignments', 'batches'] as const;
@@ -10,12 +10,11 @@ export const STATE_FOLDERS = [...BUCKETED, ...BY_WORKER] as const;
 
 /** Returns the zxid of the latest change of any task's state. Its cost does not depend on the number of tasks. */
 export async function readChangeZxid(client: Coordination, layout: Layout, options?: RequestOptions): Promise<number> {
-  const [workers] = await client.multiRead([{ op: 'getChildren', path: layout.assignments }], options);
-  const workerIds = workers !== undefined && 'children' in workers ? workers.children : [];
-  const parts = [
+  const [workerIds = []] = await listSmall(client, [layout.assignments], options);
+  const paths = [
     ...BUCKETED.flatMap((folder) => buckets.map((bucket) => `${layout[folder]}/${bucket}`)),
     ...BY_WORKER.flatMap((folder) => workerIds.map((workerId) => `${layout[folder]}/${workerId}`)),
-  ].map((path): ReadPart => ({ op: 'getData', path }));
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  ];
+  const results = await readSmall(client, paths, options);
   return results.reduce((zxid, result) => ('stat' in result ? Math.max(zxid, result.stat.pzxid) : zxid), 0);
 }

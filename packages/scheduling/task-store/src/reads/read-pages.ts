@@ -1,7 +1,8 @@
 import { chunk } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import { completeFirstLine, dropValues } from '@reeve/tasks';
-import { readAll, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { completeFirstLine, dropValues, type TaskId } from '@reeve/tasks';
+import type { Target } from '../target.ts';
+import { type FoundZnode, readAll, SMALL_READS_PER_REQUEST, toRecordResult, toSpecResult } from './read-records.ts';
 
 /** About the most bytes of records that a scan holds in memory. Thousands of small records are one page. */
 export const PAGE_BYTES = 4 * 1024 * 1024;
@@ -49,6 +50,25 @@ export async function readOutlines(
   return outlines;
 }
 
+/** Reads the outlines of the specs of tasks. */
+export async function readSpecOutlines(
+  { client, layout }: Target,
+  taskIds: readonly TaskId[],
+  options?: RequestOptions,
+) {
+  return (await readOutlines(client, taskIds.map(layout.task), options)).map(toSpecResult);
+}
+
+/** Reads the outlines of the statuses of tasks. */
+export async function readStatusOutlines(
+  { client, layout }: Target,
+  taskIds: readonly TaskId[],
+  options?: RequestOptions,
+) {
+  const results = await readOutlines(client, taskIds.map(layout.status), options);
+  return results.map((result) => toRecordResult('status', result));
+}
+
 /**
  * Like `readOutlines`, but stops once about `bytesMax` have arrived. A Reeve coordinator sends only the first line of a record.
  * From other servers, and for records that have only one line, the values arrive too and are dropped here.
@@ -77,13 +97,15 @@ export async function readDataLengths(
   options?: RequestOptions,
 ): Promise<readonly number[]> {
   const bytesMax = Math.min(PAGE_BYTES, paths.length * WHOLE_BYTES_MAX);
-  const first = await readAll(client, paths.length > STATS_MAX ? paths : [], {
-    ...options,
-    firstLines: true,
-    bytesMax,
-  });
+  const bulk = paths.length > STATS_MAX ? paths : [];
+  const first = await readAll(client, bulk, { ...options, firstLines: true, bytesMax });
   const lengths = first.map((result) => ('stat' in result ? result.stat.dataLength : 0));
-  for (const some of chunk(paths.slice(first.length), SMALL_READS_PER_REQUEST)) {
+  return [...lengths, ...(await readStatLengths(client, paths.slice(first.length), options))];
+}
+
+async function readStatLengths(client: Coordination, paths: readonly string[], options?: RequestOptions) {
+  const lengths: number[] = [];
+  for (const some of chunk(paths, SMALL_READS_PER_REQUEST)) {
     const stats = await Promise.all(some.map((path) => client.exists(path, options)));
     lengths.push(...stats.map((stat) => stat?.dataLength ?? 0));
   }
@@ -109,21 +131,15 @@ export async function sampleOutlines(
   options?: RequestOptions,
 ): Promise<readonly SampledOutline[]> {
   const first = await readFirstOutlines(client, paths, { ...options, bytesMax: SAMPLE_BYTES });
-  const rest = paths.map((path, at) => ({ path, at })).slice(first.length);
-  const small: typeof rest = [];
-  for (const some of chunk(rest, SMALL_READS_PER_REQUEST)) {
-    const stats = await Promise.all(some.map(({ path }) => client.exists(path, options)));
-    small.push(...some.filter((_, index) => (stats[index]?.dataLength ?? 0) <= WHOLE_BYTES_MAX));
-  }
+  const rest = [...paths.keys()].slice(first.length);
+  const lengths = await readStatLengths(client, paths.slice(first.length), options);
+  const small = rest.filter((_, index) => (lengths[index] as number) <= WHOLE_BYTES_MAX);
   const largeWeight = 1 + (rest.length - small.length) / first.filter(isLarge).length;
-  const later = await readOutlines(
-    client,
-    small.map(({ path }) => path),
-    options,
-  );
+  const smallPaths = small.map((at) => paths[at] as string);
+  const later = await readOutlines(client, smallPaths, options);
   return [
     ...first.map((result, at) => ({ at, result, weight: isLarge(result) ? largeWeight : 1 })),
-    ...small.map(({ at }, index) => ({ at, result: later[index] as ReadResult, weight: 1 })),
+    ...small.map((at, index) => ({ at, result: later[index] as ReadResult, weight: 1 })),
   ];
 }
 
@@ -131,7 +147,7 @@ function isLarge(result: ReadResult): boolean {
   return 'data' in result && result.stat.dataLength > WHOLE_BYTES_MAX;
 }
 
-type FirstLine = Extract<ReadResult, { readonly stat: unknown }> & { readonly data: Buffer };
+type FirstLine = FoundZnode & { readonly data: Buffer };
 
 function isCut(result: ReadResult): result is FirstLine {
   return 'data' in result && result.data !== null && result.data.length < result.stat.dataLength;

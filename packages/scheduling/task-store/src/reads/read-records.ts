@@ -10,7 +10,7 @@ import {
 import {
   type Assignment,
   decodeCarriedTask,
-  decodeSpec,
+  decodeRecord,
   findPayloadBlob,
   findValue,
   hasDeadline,
@@ -18,6 +18,7 @@ import {
   RecordError,
   type RecordName,
   type RecordResult,
+  type Records,
   SMALL_TASK_BYTES_MAX,
   type TaskSpec,
 } from '@reeve/tasks';
@@ -44,29 +45,116 @@ function withKind(parts: readonly ReadPart[], options: ReadManyOptions = {}): Re
   return kind === undefined ? options : { ...options, kind };
 }
 
+/** One record for each item that was read. */
+export type Results<T> = Promise<readonly RecordResult<T>[]>;
+
+/** The result of reading a znode that exists. */
+export type FoundZnode = Extract<ReadResult, Znode>;
+
+/** Like the next four, treats a znode that the client may not read as missing. */
+export function toZnode(result: ReadResult | undefined): FoundZnode | undefined {
+  return result !== undefined && 'data' in result ? result : undefined;
+}
+
+export function toNames(result: ReadResult | undefined): readonly string[] {
+  return result !== undefined && 'children' in result ? result.children : [];
+}
+
+export async function readZnode(client: Coordination, path: string, options?: RequestOptions) {
+  return toZnode((await readAll(client, [path], options))[0]);
+}
+
+/** Returns the znodes that exist, each with its path and its index among the paths. */
+export async function readZnodes(client: Coordination, paths: readonly string[], options?: RequestOptions) {
+  const results = await readAll(client, paths, options);
+  return results.flatMap((result, at) => ('data' in result ? { ...result, path: paths[at] as string, at } : []));
+}
+
+/** Lists folders that have few children. */
+export async function listSmall(client: Coordination, paths: readonly string[], options?: RequestOptions) {
+  return (await readParts(client, { op: 'getChildren', paths }, options)).map(toNames);
+}
+
+/** Like `readAll`, for znodes that cannot be large. */
+export function readSmall(client: Coordination, paths: readonly string[], options?: RequestOptions) {
+  return readParts(client, { op: 'getData', paths }, options);
+}
+
+/** Any other error than `no_node` does not prove that the znode is gone. */
+export function isMissing(result: ReadResult | undefined): boolean {
+  return result?.ok === false && result.code === 'no_node';
+}
+
 /** Checks whether each childless znode exists, without reading its data. */
 export async function existAll(
   client: Coordination,
   paths: readonly string[],
   options?: RequestOptions,
 ): Promise<readonly boolean[]> {
-  const parts = paths.map((path): ReadPart => ({ op: 'getChildren', path }));
-  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
-  // Any other error does not prove that the znode is gone.
-  return results.map((result) => result.ok || result.code !== 'no_node');
+  const results = await readParts(client, { op: 'getChildren', paths }, options);
+  return results.map((result) => !isMissing(result));
+}
+
+/** Returns the items whose childless znode exists. */
+export async function selectExisting<Item>(
+  client: Coordination,
+  { items, toPath }: { readonly items: readonly Item[]; readonly toPath: (item: Item) => string },
+  options?: RequestOptions,
+): Promise<ReadonlySet<Item>> {
+  const exists = await existAll(client, items.map(toPath), options);
+  return new Set(items.filter((_, at) => exists[at]));
+}
+
+interface PartsToRead {
+  /** Several operations on one path are read atomically. */
+  readonly op: ReadPart['op'] | readonly ReadPart['op'][];
+  readonly paths: readonly string[];
+  readonly perRequest?: number;
 }
 
 /** Like `readAll`, for any operations, and with at most `perRequest` of them in one request. */
 export function readParts(
   client: Coordination,
-  { parts, perRequest }: { readonly parts: readonly ReadPart[]; readonly perRequest: number },
+  { op, paths, perRequest = SMALL_READS_PER_REQUEST }: PartsToRead,
   options?: RequestOptions,
 ): Promise<readonly ReadResult[]> {
+  const parts =
+    typeof op === 'string'
+      ? paths.map((path) => ({ op, path }))
+      : paths.flatMap((path) => op.map((one) => ({ op: one, path })));
   return readMany(client, parts, withKind(parts, { ...options, partsMax: perRequest }));
 }
 
 /** Decodes a read result into a record. */
-export function toRecordResult<T>(
+export function toRecordResult<Name extends RecordName>(
+  name: Name,
+  result: ReadResult | undefined,
+): RecordResult<Records[Name]> {
+  return decodeResult(name, result, (data) => decodeRecord(name, data));
+}
+
+/** Reads records of one kind. */
+export async function readRecords<Name extends RecordName>(
+  client: Coordination,
+  { name, paths }: { readonly name: Name; readonly paths: readonly string[] },
+  options?: ReadManyOptions,
+): Results<Records[Name]> {
+  return (await readAll(client, paths, options)).map((result) => toRecordResult(name, result));
+}
+
+/** Returns undefined for a missing or unreadable record. */
+export function findRecord<Name extends RecordName>(name: Name, result: ReadResult | undefined) {
+  return findValue(toRecordResult(name, result));
+}
+
+/** Returns a record with its stat fields, or undefined if it is missing. @throws RecordError */
+export function requireReadable<Name extends RecordName>(name: Name, result: ReadResult | undefined) {
+  const found = toRecordResult(name, result);
+  if (found.kind === 'unreadable') throw found.error;
+  return found.kind === 'found' ? found : undefined;
+}
+
+function decodeResult<T>(
   record: RecordName,
   result: ReadResult | undefined,
   decode: (data: Buffer | null) => T,
@@ -92,7 +180,7 @@ const TRANSIT_MS_MAX = 100;
  * writes the znode, and so restarts them. The writes of a handler's defaults, of a pin and of a restart do not.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
-  const decoded = toRecordResult('spec', result, decodeSpec);
+  const decoded = toRecordResult('spec', result);
   if (decoded.kind !== 'found' || result === undefined || !('data' in result)) return decoded;
   const bytes = result.stat.dataLength + (findPayloadBlob(decoded.value.work)?.bytes ?? 0);
   const stored = bytes > SMALL_TASK_BYTES_MAX ? { ...decoded, bytes } : decoded;
@@ -120,7 +208,7 @@ export function toQuietWrite(spec: TaskSpec, znode: Znode): QuietWrite {
 export function toCarriedResults(
   content: Znode,
 ): { readonly assignment: RecordResult<Assignment>; readonly spec: RecordResult<TaskSpec> } | undefined {
-  const found = toRecordResult('assignment', { ok: true, ...content }, decodeCarriedTask);
+  const found = decodeResult('assignment', { ok: true, ...content }, decodeCarriedTask);
   if (found.kind !== 'found' || found.value === undefined) return undefined;
   const { assignment, spec, version } = found.value;
   const { czxid, ctime } = assignment.isGranted ? found : found.value;

@@ -1,6 +1,7 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { RequestOptions } from '@reeve/client';
 import type { PendingTask, TaskRecords } from '@reeve/scheduler';
-import { decodeRetry, type Layout, type TaskId } from '@reeve/tasks';
+import type { TaskId } from '@reeve/tasks';
+import type { Target } from '../target.ts';
 import { SignalStore } from '../waits/signal-store.ts';
 import { readFirstOutlines, readOutlines } from './read-pages.ts';
 import { toRecordResult, toSpecResult } from './read-records.ts';
@@ -17,7 +18,7 @@ interface ReadTasksOptions extends RequestOptions {
 
 /** Reads the unread records of waiting tasks in bulk. Large specs lose their payloads. */
 export async function readWaitingTasks(
-  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
+  { client, layout }: Target,
   tasks: readonly UnreadTask[],
   { hasSpec, bytesMax, ...options }: ReadTasksOptions = {},
 ): Promise<readonly TaskRecords[]> {
@@ -37,7 +38,7 @@ export async function readWaitingTasks(
     // A task's spec and retry record are read together or not at all.
     if (at === results.length) return {};
     const found = spec ? { spec: toSpecResult(results[at++]) } : {};
-    return retry ? { retry: toRecordResult('retry', results[at++], decodeRetry), ...found } : found;
+    return retry ? { retry: toRecordResult('retry', results[at++]), ...found } : found;
   });
   const waiting = [...records.keys()].filter((i) => awaitsSignal(records[i]));
   if (waiting.length === 0) return records;

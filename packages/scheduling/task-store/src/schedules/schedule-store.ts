@@ -1,3 +1,4 @@
+import { chunk, chunkBySize } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   decodeSchedule,
@@ -20,11 +21,10 @@ import {
 } from '@reeve/tasks';
 import { readKeys } from '../keys/key-holders.ts';
 import { writeOne } from '../multi-write.ts';
-import { existAll, readAll } from '../reads/read-records.ts';
+import { readAll, selectExisting, toNames, toZnode } from '../reads/read-records.ts';
 
 /** The limits of one transaction. */
-const TRANSACTION_TASKS_MAX = 500;
-const TRANSACTION_BYTES_MAX = 512 * 1024;
+const TRANSACTION = { measure: ({ spec }: NewTask) => encodeSpec(spec).length, bytesMax: 512 * 1024, countMax: 500 };
 
 /** `not_initialised`: no master that supports schedules has run under this root. */
 export type WriteResult = 'written' | 'changed_meanwhile' | 'not_initialised';
@@ -46,15 +46,13 @@ export class ScheduleStore {
   /** The names of all schedules, sorted. */
   async names(): Promise<readonly string[]> {
     const parts = this.#paths.buckets('schedules').map((path) => ({ op: 'getChildren', path }) as const);
-    const results = await this.#client.multiRead(parts, this.#request);
-    return results.flatMap((result) => ('children' in result ? result.children : [])).toSorted();
+    return (await this.#client.multiRead(parts, this.#request)).flatMap(toNames).toSorted();
   }
 
   /** Reads schedules with their progress; undefined for an unknown name. */
   async read(names: readonly string[]): Promise<readonly (StoredSchedule | undefined)[]> {
     const paths = names.flatMap((name) => [this.#paths.schedule(name), this.#paths.ticks(name)]);
-    const found = await readAll(this.#client, paths, this.#request);
-    return names.map((_, at) => toStoredSchedule(found[2 * at], found[2 * at + 1]));
+    return chunk(await readAll(this.#client, paths, this.#request), 2).map(toStoredSchedule);
   }
 
   /** Creates a definition, or replaces the version that was read. */
@@ -84,7 +82,10 @@ export class ScheduleStore {
     if (ticks === undefined) return 'changed_meanwhile';
     let { version } = ticks;
     let runs = ticks.record.manual?.runs ?? 0;
-    for (const some of splitIntoTransactions(await this.#missing(tasks))) {
+    const toPath = ({ taskId }: NewTask) => this.#layout.task(taskId);
+    const existing = await selectExisting(this.#client, { items: tasks, toPath }, this.#request);
+    const missing = tasks.filter((task) => !existing.has(task));
+    for (const some of chunkBySize(missing, TRANSACTION)) {
       const first = await this.#planFirst(some[0] as NewTask);
       if ('takenBy' in first) return first;
       const last = some.slice(-lanes).map(({ taskId }) => taskId);
@@ -102,22 +103,12 @@ export class ScheduleStore {
     return 'written';
   }
 
-  async #missing(tasks: readonly NewTask[]): Promise<readonly NewTask[]> {
-    const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
-    const found = await existAll(this.#client, paths, this.#request);
-    return tasks.filter((_, at) => found[at] !== true);
-  }
-
   /** The operations that submit a task and claim its unique key, if it has one. */
   async #planFirst({ taskId, spec }: NewTask): Promise<readonly TransactionPart[] | { readonly takenBy: TaskId }> {
     const { unique, submittedAt } = spec;
     if (unique === undefined) return newTaskParts(this.#layout, { taskId, spec });
-    const keys = await readKeys(
-      this.#client,
-      { layout: this.#layout, hashes: [unique.hash], now: submittedAt },
-      this.#request,
-    );
-    const found = keys.get(unique.hash);
+    const wanted = { layout: this.#layout, hashes: [unique.hash], now: submittedAt };
+    const found = (await readKeys(this.#client, wanted, this.#request)).get(unique.hash);
     const isTaken = found !== undefined && decideClaim(unique, found, submittedAt) === 'taken';
     if (isTaken) return { takenBy: found.taskId };
     const claimed = { taskId, spec: buildClaimedSpec({ spec, found }) };
@@ -132,37 +123,12 @@ export class ScheduleStore {
   }
 }
 
-/** Splits tasks into groups that each fit into one transaction. */
-function* splitIntoTransactions(tasks: readonly NewTask[]): Generator<readonly NewTask[]> {
-  let some: NewTask[] = [];
-  let bytes = 0;
-  for (const task of tasks) {
-    const { length } = encodeSpec(task.spec);
-    if (some.length === TRANSACTION_TASKS_MAX || (some.length > 0 && bytes + length > TRANSACTION_BYTES_MAX)) {
-      yield some;
-      some = [];
-      bytes = 0;
-    }
-    some.push(task);
-    bytes += length;
-  }
-  if (some.length > 0) yield some;
-}
-
-function toStoredSchedule(
-  definition: ReadResult | undefined,
-  progress: ReadResult | undefined,
-): StoredSchedule | undefined {
-  if (definition === undefined || !('data' in definition)) return undefined;
+/** Decodes the znodes of a schedule's definition and progress. Throws if one is damaged. */
+export function toStoredSchedule(found: readonly (ReadResult | undefined)[]): StoredSchedule | undefined {
+  const [definition, progress] = found.map(toZnode);
+  if (definition === undefined) return undefined;
   const { czxid, version, ctime, mtime } = definition.stat;
   const schedule = decodeSchedule(definition.data);
-  if (progress === undefined || !('data' in progress)) return { schedule, czxid, version, ctime, mtime };
-  return {
-    schedule,
-    czxid,
-    version,
-    ctime,
-    mtime,
-    ticks: { record: decodeTicks(progress.data), version: progress.stat.version },
-  };
+  const ticks = progress && { ticks: { record: decodeTicks(progress.data), version: progress.stat.version } };
+  return { schedule, czxid, version, ctime, mtime, ...ticks };
 }

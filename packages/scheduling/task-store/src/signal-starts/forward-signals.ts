@@ -1,12 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import type { TransactionPart } from '@reeve/client';
 import { isStartSignal, newTaskId, readSignalPosition, TASK_ID_RANDOM_BYTES, type TaskId } from '@reeve/tasks';
-import type { Target } from '../families/family-task.ts';
 import { addBucket } from '../journals/journal-folders.ts';
 import { readKeys } from '../keys/key-holders.ts';
 import { measureParts } from '../multi-write.ts';
-import type { PrimaryStore } from '../primary/primary-store.ts';
-import { existAll, readAll } from '../reads/read-records.ts';
+import type { TimedTarget } from '../primary/primary-store.ts';
+import { existAll, readZnodes } from '../reads/read-records.ts';
 import {
   decodeStartSignal,
   hasReceipt,
@@ -20,11 +19,6 @@ import {
 
 const WRITE_BYTES_MAX = 768 * 1024;
 
-interface ForwardTarget extends Target {
-  readonly store: PrimaryStore;
-  readonly now: () => number;
-}
-
 interface LeftSignal {
   readonly path: string;
   readonly task: SignalledTask;
@@ -34,7 +28,7 @@ interface LeftSignal {
  * Repeats the submits whose signals a finished task has not received, in their order. One transaction moves the signals to the
  * holder of the key, or starts the task of the first. Call it again until it returns `done`.
  */
-export async function forwardSignals(target: ForwardTarget, from: TaskId): Promise<'done' | 'more'> {
+export async function forwardSignals(target: TimedTarget, from: TaskId): Promise<'done' | 'more'> {
   const { client, layout, store } = target;
   const [isFinished, exists] = await existAll(client, [layout.status(from), layout.task(from)]);
   // A manual retry receives them.
@@ -62,7 +56,7 @@ export async function forwardSignals(target: ForwardTarget, from: TaskId): Promi
 
 /** Returns the task that gets the signals, the operations that prepare it, and the signals that those do not cover. */
 async function planRecipient(
-  target: ForwardTarget,
+  target: TimedTarget,
   first: LeftSignal,
   left: readonly LeftSignal[],
 ): Promise<{ recipient: Mailbox; parts: TransactionPart[]; rest: readonly LeftSignal[] }> {
@@ -96,15 +90,11 @@ async function planRecipient(
 }
 
 /** Returns the start signals of a task, oldest first. Deletes those that cannot be read, which would keep it for ever. */
-async function readLeftSignals(target: ForwardTarget, { taskId, names }: Mailbox): Promise<readonly LeftSignal[]> {
+async function readLeftSignals(target: TimedTarget, { taskId, names }: Mailbox): Promise<readonly LeftSignal[]> {
   const { client, layout, store } = target;
   const paths = names.filter(isStartSignal).map((name) => `${layout.signalsOf(taskId)}/${name}`);
-  const signals = (await readAll(client, paths))
-    .flatMap((result, at) =>
-      'data' in result
-        ? { path: paths[at] as string, czxid: result.stat.czxid, task: decodeStartSignal(result.data) }
-        : [],
-    )
+  const signals = (await readZnodes(client, paths))
+    .map(({ path, data, stat }) => ({ path, czxid: stat.czxid, task: decodeStartSignal(data) }))
     .sort((a, b) => a.czxid - b.czxid || readSignalPosition(a.path) - readSignalPosition(b.path));
   const invalid = signals.filter(({ task }) => task === undefined);
   await store.write({ items: invalid, toParts: ({ path }) => [{ op: 'delete', path }] });

@@ -4,13 +4,13 @@
  */
 
 import { isRecord, tryParseJson } from '@reeve/base';
-import type { ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import type { RequestOptions, TransactionPart } from '@reeve/client';
 import {
   buildClaimedSpec,
   buildClaimParts,
-  decodeSignal,
+  decodeRecord,
   decodeSpec,
-  encodeSignal,
+  encodeRecord,
   encodeSpec,
   type FoundKey,
   findValue,
@@ -27,10 +27,9 @@ import {
   toStartSuffix,
   type UniqueKey,
 } from '@reeve/tasks';
-import type { Target } from '../families/family-task.ts';
-import { toChildren } from '../journals/journal-folders.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import { toSpecResult } from '../reads/read-records.ts';
+import { readFolder } from '../journals/journal-folders.ts';
+import { readSpecOutlines } from '../reads/read-pages.ts';
+import type { Target } from '../target.ts';
 import { specBytes } from '../tasks/spec-bytes.ts';
 import { toReceiptName } from '../waits/signal-store.ts';
 
@@ -60,19 +59,18 @@ export async function readMailbox(
   taskId: TaskId,
   options?: RequestOptions,
 ): Promise<Mailbox> {
-  const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: layout.signalsOf(taskId) }));
-  const [[task], [folder, listing]] = await Promise.all([
-    readOutlines(client, [layout.task(taskId)], options),
-    client.multiRead(parts, options),
+  const [[task], { znode, children = [] }] = await Promise.all([
+    readSpecOutlines({ client, layout }, [taskId], options),
+    readFolder(client, layout.signalsOf(taskId), options),
   ]);
-  const spec = findValue(toSpecResult(task));
+  const spec = findValue(task);
   return {
     taskId,
     submittedAt: spec?.submittedAt,
     encryptionKeyId: spec?.encryptionKeyId,
     encryptionKeyCheck: spec?.encryptionKeyCheck,
-    version: folder !== undefined && 'stat' in folder ? folder.stat.version : undefined,
-    names: toChildren(listing as ReadResult) ?? [],
+    version: znode?.stat.version,
+    names: children,
   };
 }
 
@@ -106,7 +104,7 @@ export function planStart(
     `${folder}/${receipt}`,
     ...(found === undefined || findPredecessor(mailbox) ? [] : [`${folder}/${PREDECESSOR_PREFIX}${found.taskId}`]),
   ];
-  const data = encodeSignal({ ...record, submittedAt: spec.submittedAt });
+  const data = encodeRecord('signal', { ...record, submittedAt: spec.submittedAt });
   return [
     ...buildClaimParts(layout, claim),
     ...newTaskParts(layout, claim, specBytes(taskId, buildClaimedSpec(claim))),
@@ -127,7 +125,11 @@ export function planJoin(
   const record = { ...signal, submittedAt, start: { taskId, id, spec: String(encodeSpec(spec)) } };
   return [
     { op: 'create', path: `${folder}/${receipt}`, data: null },
-    { op: 'create', path: `${folder}/${signal.name}${receipt}${toStartSuffix(position)}`, data: encodeSignal(record) },
+    {
+      op: 'create',
+      path: `${folder}/${signal.name}${receipt}${toStartSuffix(position)}`,
+      data: encodeRecord('signal', record),
+    },
   ];
 }
 
@@ -137,7 +139,7 @@ export function decodeStartSignal(data: Buffer | null): SignalledTask | undefine
   const { taskId, id, spec: json } = isRecord(raw) && isRecord(raw.start) ? raw.start : ({} as Record<string, unknown>);
   if (typeof taskId !== 'string' || !isTaskId(taskId) || typeof id !== 'string' || typeof json !== 'string') return;
   try {
-    const { submittedAt: _, ...signal } = decodeSignal(data);
+    const { submittedAt: _, ...signal } = decodeRecord('signal', data);
     const { unique, ...spec } = decodeSpec(Buffer.from(json));
     return unique && { taskId, spec: { ...spec, unique }, signal: { ...signal, id } };
   } catch (error) {

@@ -1,27 +1,27 @@
-import { codeOf } from '@reeve/base';
 import type { RequestOptions, TransactionPart } from '@reeve/client';
 import {
   encodeSignalAuditRequest,
   type FoundKey,
   isStartSignal,
-  parseAnswerName,
-  parseSignalName,
-  SIGNAL_AUDIT_BACKLOG_MAX,
   SIGNALS_PENDING_MAX,
-  type SignalAuditInbox,
   type Subscription,
   subscriptionMark,
   type TaskId,
 } from '@reeve/tasks';
 import { hasWrongKey, isEncrypted } from '@reeve/tasks/encrypted';
 import { toInboxItem } from '../audit/inbox-items.ts';
-import { addPlainFolders } from '../cluster/initialise.ts';
-import type { Target } from '../families/family-task.ts';
 import { addBucket } from '../journals/journal-folders.ts';
 import { readKeys } from '../keys/key-holders.ts';
 import { writeOne } from '../multi-write.ts';
-import { readAll } from '../reads/read-records.ts';
-import type { SignalSender } from '../waits/signal-store.ts';
+import { readZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
+import {
+  isPlainSignal,
+  makeAuditRoom,
+  type SignalSender,
+  toFolderWrite,
+  withAuditInbox,
+} from '../waits/signal-store.ts';
 import {
   findPredecessor,
   hasReceipt,
@@ -84,7 +84,7 @@ export async function submitWithSignal(
     return { kind: 'key_required', taskId: recipient.taskId, keyId };
   if (isEncrypted(payload) && hasWrongKey(payload, recipient))
     return { kind: 'wrong_key', taskId: recipient.taskId, keyId: payload.key };
-  const pending = recipient.names.filter((name) => parseSignalName(name) && !parseAnswerName(name));
+  const pending = recipient.names.filter(isPlainSignal);
   if (pending.length >= SIGNALS_PENDING_MAX) return { kind: 'full', taskId: recipient.taskId };
   if (recipient.version === undefined) await addBucket(client, layout.signals, recipient.taskId);
   const parts = isJoining
@@ -121,11 +121,10 @@ function planSend(
   { found, holder }: { readonly found: FoundKey; readonly holder: Mailbox },
 ): readonly TransactionPart[] {
   const { taskId, version } = holder;
-  const path = layout.signalsOf(taskId);
   return [
     { op: 'check', path: layout.unique(submit.spec.unique.hash), version: found.version },
     { op: 'check', path: layout.task(taskId) },
-    version === undefined ? { op: 'create', path, data: null } : { op: 'setData', path, data: null, version },
+    toFolderWrite(layout.signalsOf(taskId), version),
     ...planJoin(layout, submit, { holder, position: 0 }),
   ];
 }
@@ -155,17 +154,9 @@ async function writeAudited(
   { parts, taskId, options }: { parts: readonly TransactionPart[]; taskId: TaskId; options: RequestOptions },
 ): Promise<'sent' | 'conflict' | 'audit_full'> {
   const data = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
-  const write = async (inbox: SignalAuditInbox) => {
+  return withAuditInbox(sender, async (inbox) => {
     const path = layout.signalAuditInbox(inbox);
-    const [backlog] = await readAll(client, [path], options);
-    if (backlog === undefined || !('data' in backlog)) await addPlainFolders(client, layout.signalAuditFolders);
-    else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
+    if (!(await makeAuditRoom({ client, layout }, await readZnode(client, path, options)))) return 'audit_full';
     return (await writeOne(client, [...parts, toInboxItem(path, data)], options)) === undefined ? 'sent' : 'conflict';
-  };
-  if (sender.source !== 'http') return write('claimed');
-  // A console without the operator role cannot vouch for its callers.
-  return write('verified').catch((error: unknown) => {
-    if (codeOf(error) !== 'no_auth') throw error;
-    return write('claimed');
   });
 }

@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { isWorkflow, type Layout, type RecordResult, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { readOutlines } from '../reads/read-pages.ts';
-import { toSpecResult } from '../reads/read-records.ts';
+import { toSpecResult, toZnode } from '../reads/read-records.ts';
 
 /** Deleting and resubmitting ids can form a cycle. */
 const DEPTH_MAX = 100;
@@ -28,9 +28,9 @@ export async function findCleanUpTasks(
     const parentSpecs = parents.map((_, at) => toSpecResult(results[2 * at]));
     links = links.flatMap(({ taskId, parent, czxid, isDetached }) => {
       const at = parents.indexOf(parent);
-      const [spec, request] = [parentSpecs[at], results[2 * at + 1]];
+      const [spec, request] = [parentSpecs[at], toZnode(results[2 * at + 1])];
       if (spec?.kind !== 'found') return [];
-      const isLater = request !== undefined && 'stat' in request && request.stat.czxid < czxid;
+      const isLater = request !== undefined && request.stat.czxid < czxid;
       if (!isDetached || !isOwner(parent) || !(isLater || isWorkflow(spec.value))) return toLink(taskId, spec);
       found.add(taskId);
       return [];

@@ -1,16 +1,15 @@
-import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
+import type { TransactionPart } from '@reeve/client';
 import {
   changedSpec,
   type DeclaredOptions,
   decodeSpec,
   findDefaultsChange,
-  type Layout,
   type RecordResult,
   type TaskId,
   type TaskSpec,
 } from '@reeve/tasks';
-import type { PrimaryStore } from '../primary/primary-store.ts';
-import { readAll, toQuietWrite, toSpecResult } from '../reads/read-records.ts';
+import type { PrimaryTarget } from '../primary/primary-store.ts';
+import { type FoundZnode, readAll, toQuietWrite, toSpecResult, toZnode } from '../reads/read-records.ts';
 
 type FoundSpec = Extract<RecordResult<TaskSpec>, { readonly kind: 'found' }>;
 
@@ -33,12 +32,12 @@ interface Planned {
 
 /** Stores the defaults of their handlers in the specs of waiting tasks. Idempotent. It begins no run, and restarts no deadline. */
 export async function storeDefaults(
-  { client, layout, store }: { readonly client: Coordination; readonly layout: Layout; readonly store: PrimaryStore },
+  { client, layout, store }: PrimaryTarget,
   tasks: readonly LackingTask[],
 ): Promise<readonly DefaultsResult[]> {
   const paths = tasks.map(({ taskId }) => layout.task(taskId));
   const results = await readAll(client, paths);
-  const plans = tasks.map((task, at) => planWrite(task, paths[at] as string, results[at]));
+  const plans = tasks.map((task, at) => planWrite(task, paths[at] as string, toZnode(results[at])));
   const items = plans.filter(({ part }) => part !== undefined);
   const refusals = await store.write({ items, toParts: ({ part }) => [part as TransactionPart], skipsDenied: true });
   const denied = new Set(items.filter((_, at) => refusals[at]?.code === 'no_auth'));
@@ -49,9 +48,9 @@ export async function storeDefaults(
   });
 }
 
-function planWrite({ declared, arrivedAs }: LackingTask, path: string, result: ReadResult | undefined): Planned {
+function planWrite({ declared, arrivedAs }: LackingTask, path: string, result: FoundZnode | undefined): Planned {
   const spec = toSpecResult(result);
-  if (spec.kind !== 'found' || result === undefined || !('data' in result)) return { spec: undefined };
+  if (spec.kind !== 'found' || result === undefined) return { spec: undefined };
   // The times of `spec` are converted, and the change needs the stored ones.
   const change = findDefaultsChange({ value: decodeSpec(result.data) }, declared);
   if (change === undefined) return { spec };

@@ -3,10 +3,9 @@ import { v7 } from '@reeve/base/uuid';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import {
   applyOffers,
-  decodeEvent,
   EVENTS_MAX,
   type EventRecord,
-  encodeEvent,
+  encodeRecord,
   isSameOffer,
   type Layout,
   SUBSCRIBERS_MAX,
@@ -14,7 +13,7 @@ import {
   type SubscriptionOffer,
 } from '@reeve/tasks';
 import { writeOne } from '../multi-write.ts';
-import { existAll, readAll, toRecordResult } from '../reads/read-records.ts';
+import { readAll, requireReadable, selectExisting } from '../reads/read-records.ts';
 
 /** A conflict means that another write has succeeded, and the workers of one release make the same change. */
 const TRIES_MAX = 2 * SUBSCRIBERS_MAX;
@@ -67,9 +66,10 @@ export class EventStore {
         const others = stored.filter((one) =>
           own.some((offer) => offer.handler === one.handler && !isSameOffer(one, offer)),
         );
-        const paths = others.map(({ workerId }) => this.#layout.worker(workerId));
-        const exists = await existAll(this.#client, paths);
-        const gone = new Set(others.flatMap(({ workerId }, at) => (exists[at] ? [] : workerId)));
+        const workerIds = new Set(others.map(({ workerId }) => workerId));
+        const gone = workerIds.difference(
+          await selectExisting(this.#client, { items: [...workerIds], toPath: this.#layout.worker }),
+        );
         const next = applyOffers(stored, own, { ...worker, gone, now: Date.now() });
         if (next.length <= SUBSCRIBERS_MAX) return next;
         throw refuse(name, `it would have more than ${SUBSCRIBERS_MAX} subscribers. See "reeve events list".`);
@@ -103,7 +103,7 @@ export class EventStore {
       stored?.subscribers.length === subscribers.length &&
       subscribers.every((one, at) => isSameOffer(one, stored.subscribers[at]));
     const revision = isSame ? stored.revision : v7();
-    const data = encodeEvent({ revision, subscribers });
+    const data = encodeRecord('event', { revision, subscribers });
     const created = { op: 'create', path: this.#toRevisionPath(name, revision), data: null } as const;
     if (stored === undefined) return [{ op: 'create', path, data }, created];
     const written = { op: 'setData', path, data, version: stored.version } as const;
@@ -122,11 +122,9 @@ export class EventStore {
   }
 
   async #read(names: readonly string[], options?: RequestOptions): Promise<readonly (StoredEvent | undefined)[]> {
-    const paths = names.map((name) => this.#layout.event(name));
-    return (await readAll(this.#client, paths, options)).map((result) => {
-      const found = toRecordResult('event', result, decodeEvent);
-      if (found.kind === 'unreadable') throw found.error;
-      return found.kind === 'found' ? { ...found.value, version: found.version } : undefined;
+    return (await readAll(this.#client, names.map(this.#layout.event), options)).map((result) => {
+      const found = requireReadable('event', result);
+      return found && { ...found.value, version: found.version };
     });
   }
 

@@ -1,15 +1,11 @@
 import { ignoreCodes } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { RequestOptions } from '@reeve/client';
 import { bucketOf, isTaskId, type Layout, type TaskId } from '@reeve/tasks';
 import { addPlainFolders } from '../cluster/initialise.ts';
 import { listFolders } from '../journals/journal-folders.ts';
+import type { Target } from '../target.ts';
 
 /* A marker is a znode among a task's signals, so submitters and workers may create it, and every release deletes it with the task. */
-
-interface Target {
-  readonly client: Coordination;
-  readonly layout: Layout;
-}
 
 /** Returns the folders that a task's markers need, outermost first. */
 export function toMarkerFolders(layout: Layout, taskId: TaskId): readonly string[] {
@@ -31,8 +27,7 @@ export async function listMarkedIds(
   { taskIds, prefix }: { readonly taskIds: readonly TaskId[]; readonly prefix: string },
   options?: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, TaskId[]>> {
-  const folders = taskIds.map((taskId) => layout.signalsOf(taskId));
-  const listings = await listFolders(client, folders, options);
+  const listings = await listFolders(client, taskIds.map(layout.signalsOf), options);
   const toIds = (names: readonly string[] = []) =>
     names.flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : [])).filter(isTaskId);
   return new Map(taskIds.map((taskId, at) => [taskId, toIds(listings[at])]));

@@ -1,7 +1,9 @@
 /* A manual retry that runs a throttled child or step again must not be joined to the task of the earlier run. */
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { decodeRetried, findValue, type Layout, type NewTask, type TaskId } from '@reeve/tasks';
-import { readAll, toSpecResult } from '../reads/read-records.ts';
+
+import type { RequestOptions } from '@reeve/client';
+import { decodeRetried, findValue, type NewTask, type TaskId } from '@reeve/tasks';
+import { readZnode, toSpecResult } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { isQueuedAfter, runNumber, type TaskRun } from './run-guard.ts';
 
 const ANCESTORS_MAX = 16;
@@ -10,11 +12,6 @@ const ANCESTORS_MAX = 16;
 export interface RepeatingTask extends NewTask {
   /** For a child, its counterparts from earlier runs of its parent. */
   readonly replaces?: readonly TaskId[] | undefined;
-}
-
-interface Target {
-  readonly client: Coordination;
-  readonly layout: Layout;
 }
 
 /** Whether a task repeats `holder`: as its counterpart, or below a common ancestor whose fresh retry has discarded it. */
@@ -45,8 +42,8 @@ async function readLineage(
 ): Promise<readonly TaskRun[]> {
   const runs: TaskRun[] = [];
   for (let taskId = first; taskId !== undefined && runs.length < ANCESTORS_MAX; taskId = runs.at(-1)?.spec?.parent) {
-    const [znode] = await readAll(client, [layout.task(taskId)], options);
-    if (znode === undefined || !('data' in znode)) break;
+    const znode = await readZnode(client, layout.task(taskId), options);
+    if (znode === undefined) break;
     runs.push({ taskId, znode, spec: findValue(toSpecResult(znode)) });
   }
   return runs;

@@ -1,7 +1,8 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { decodeStatus, type Layout, type TaskId } from '@reeve/tasks';
-import { readOutlines } from '../reads/read-pages.ts';
-import { existAll, toRecordResult } from '../reads/read-records.ts';
+import type { RequestOptions } from '@reeve/client';
+import { findValue, type TaskId } from '@reeve/tasks';
+import { readStatusOutlines } from '../reads/read-pages.ts';
+import { selectExisting } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { addMarkers, listMarkedIds } from './markers.ts';
 
 const MARKER_PREFIX = '~rerun-';
@@ -16,52 +17,35 @@ export interface Rerun {
   readonly original: TaskId;
 }
 
-/** Records with a task that it was rerun as a new task, because the rerun is usually deleted first. */
-export class RerunStore {
-  readonly #client: Coordination;
-  readonly #layout: Layout;
+/**
+ * Records with tasks that they were rerun as new tasks, because a rerun is usually deleted first. Idempotent. A refusal is no
+ * error, because the reruns are already submitted, and their specs name the originals.
+ */
+export async function markReruns(target: Target, reruns: readonly Rerun[], options?: RequestOptions): Promise<void> {
+  const { client, layout } = target;
+  const originals = [...new Set(reruns.map(({ original }) => original))];
+  const retained = await selectExisting(client, { items: originals, toPath: layout.task }, options);
+  const marked = await listMarkedIds(target, { taskIds: [...retained], prefix: MARKER_PREFIX }, options);
+  const markers = reruns.flatMap(({ taskId, original }) => {
+    const known = marked.get(original);
+    if (known === undefined || known.push(taskId) > MARKERS_MAX) return [];
+    return [{ taskId: original, path: `${layout.signalsOf(original)}/${MARKER_PREFIX}${taskId}` }];
+  });
+  await addMarkers(target, markers);
+}
 
-  constructor(client: Coordination, layout: Layout) {
-    this.#client = client;
-    this.#layout = layout;
-  }
-
-  /** Idempotent. A refusal is no error, because the reruns are already submitted, and their specs name the originals. */
-  async mark(reruns: readonly Rerun[], options?: RequestOptions): Promise<void> {
-    const layout = this.#layout;
-    const originals = [...new Set(reruns.map(({ original }) => original))];
-    const specs = originals.map((taskId) => layout.task(taskId));
-    const exists = await existAll(this.#client, specs, options);
-    const retained = originals.filter((_, at) => exists[at]);
-    const marked = await this.#listReruns(retained, options);
-    const markers = reruns.flatMap(({ taskId, original }) => {
-      const known = marked.get(original);
-      if (known === undefined || known.push(taskId) > MARKERS_MAX) return [];
-      return [{ taskId: original, path: `${layout.signalsOf(original)}/${MARKER_PREFIX}${taskId}` }];
-    });
-    await addMarkers({ client: this.#client, layout }, markers);
-  }
-
-  /** Returns the tasks that have a rerun which is not known to be cancelled, or is itself replaced. */
-  async findReplaced(taskIds: readonly TaskId[], options?: RequestOptions, depth = 0): Promise<readonly TaskId[]> {
+/** Returns the tasks that have a rerun which is not known to be cancelled, or is itself replaced. */
+export function findReplaced(target: Target, originals: readonly TaskId[], options?: RequestOptions) {
+  const find = async (taskIds: readonly TaskId[], depth: number): Promise<readonly TaskId[]> => {
     if (taskIds.length === 0 || depth > CHAIN_MAX) return taskIds;
-    const marked = await this.#listReruns(taskIds, options);
+    const marked = await listMarkedIds(target, { taskIds, prefix: MARKER_PREFIX }, options);
     const reruns = [...marked.values()].flat();
-    const paths = reruns.map((taskId) => this.#layout.status(taskId));
-    const statuses = await readOutlines(this.#client, paths, options);
-    const cancelled = new Set(
-      reruns.filter((_, at) => {
-        const status = toRecordResult('status', statuses[at], decodeStatus);
-        return status.kind === 'found' && status.value.outcome === 'cancelled';
-      }),
-    );
-    for (const taskId of await this.findReplaced([...cancelled], options, depth + 1)) cancelled.delete(taskId);
+    const statuses = await readStatusOutlines(target, reruns, options);
+    const cancelled = new Set(reruns.filter((_, at) => findValue(statuses[at])?.outcome === 'cancelled'));
+    for (const taskId of await find([...cancelled], depth + 1)) cancelled.delete(taskId);
     return [...marked]
       .filter(([, own]) => own.length >= MARKERS_MAX || own.some((taskId) => !cancelled.has(taskId)))
       .map(([original]) => original);
-  }
-
-  #listReruns(taskIds: readonly TaskId[], options?: RequestOptions): Promise<ReadonlyMap<TaskId, TaskId[]>> {
-    return listMarkedIds({ client: this.#client, layout: this.#layout }, { taskIds, prefix: MARKER_PREFIX }, options);
-  }
+  };
+  return find(originals, 0);
 }

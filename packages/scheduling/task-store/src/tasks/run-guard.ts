@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type { ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import { decodeRetried, findValue, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
 import type { WriteItems } from '../multi-write.ts';
 import { PAGE_BYTES, readOutlines } from '../reads/read-pages.ts';
 import { readAll, toSpecResult } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 
 /** Maximum number of times a change is replanned because the task changed between the read and the write. */
@@ -35,6 +36,11 @@ export function isQueuedAfter(
   if (time === undefined) return false;
   if (Math.min(spec?.submittedAt ?? 0, stat.ctime) > time) return true;
   return stat.version > 0 && Math.min(decodeRetried(data)?.at ?? 0, stat.mtime) > time;
+}
+
+/** The operation that fails once the task has been retried, moved or deleted since it was read. */
+export function toRunCheck(layout: Layout, { taskId, znode }: Omit<TaskRun, 'spec'>): TransactionPart {
+  return { op: 'check', path: layout.task(taskId), version: znode.stat.version };
 }
 
 export function isSameRun(a: TaskRun, b: TaskRun): boolean {
@@ -81,15 +87,14 @@ export interface RunChange {
   isDone(before: TaskRun, now: TaskRun | undefined): boolean;
 }
 
-interface Target {
-  readonly client: Coordination;
-  readonly layout: Layout;
+/** The primary writes behind its fence. */
+export interface WriteTarget extends Target {
   readonly write: WriteItems;
 }
 
 /** Applies a change with optimistic concurrency control: read, plan, write conditionally. Returns the changed tasks. */
 export async function changeRuns(
-  { client, layout, write }: Target,
+  { client, layout, write }: WriteTarget,
   { taskIds, change }: { readonly taskIds: readonly TaskId[]; readonly change: RunChange },
   { guard = new RunGuard(), ...request }: GuardedOptions = {},
 ): Promise<readonly TaskId[]> {

@@ -5,9 +5,7 @@ import {
   type Canceller,
   changedSpec,
   decodeRetried,
-  decodeRetry,
   decodeRetryCall,
-  decodeStatus,
   dueRetry,
   type EarlierOutcomes,
   encodeFamilyRequest,
@@ -28,7 +26,7 @@ import {
 import { type KeyedChild, planChildKeyChecks } from '../families/child-keys.ts';
 import {
   dropNeeded,
-  markOnceAncestors,
+  markOnceParents,
   planIncompleteMarks,
   planResumableCheck,
   requireResumable,
@@ -43,8 +41,8 @@ import { reclaimParts } from '../keys/unique-store.ts';
 import { type WriteItems, writeMulti } from '../multi-write.ts';
 import { bindPlan } from '../primary/bind-plan.ts';
 import { notifyJoiners, planOwedNotices } from '../primary/owed-notices.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import { existAll, readAll, toRecordResult } from '../reads/read-records.ts';
+import { readStatusOutlines } from '../reads/read-pages.ts';
+import { existAll, findRecord, readAll, selectExisting, toZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { planCancelRequest } from '../workers/cancel-requests.ts';
 import { planPin } from './pin-writes.ts';
@@ -57,6 +55,8 @@ import {
   type RunWrite,
   runNumber,
   type TaskRun,
+  toRunCheck,
+  type WriteTarget,
 } from './run-guard.ts';
 import { withWork } from './spec-bytes.ts';
 
@@ -105,66 +105,48 @@ interface RemoveOptions extends FinishedRunOptions {
 
 /** Changes submitted tasks. Every write is conditional on the run that it was planned for; see `RunGuard`. */
 export class TaskChangesStore {
-  readonly #client: Coordination;
-  readonly #layout: Layout;
-  readonly #write: WriteItems;
+  readonly #target: WriteTarget;
 
   constructor(
     client: Coordination,
     layout: Layout,
     write: WriteItems = (batch, options) => writeMulti(client, batch, options),
   ) {
-    this.#write = write;
-    this.#client = client;
-    this.#layout = layout;
+    this.#target = { client, layout, write };
   }
 
   /**
    * Requests the cancellation of unfinished tasks. A waiting task finishes at once, a running one when its handler
    * stops.
    */
-  async cancel(
-    taskIds: readonly TaskId[],
-    {
-      by,
-      reason,
-      force,
-      cascade,
-      canceller = 'operator',
-      queuedUntil,
-      submittedAt,
-      ...options
-    }: CancelRequestOptions = {},
-  ): Promise<ChangedTasks> {
-    const layout = this.#layout;
+  async cancel(taskIds: readonly TaskId[], cancel: CancelRequestOptions = {}): Promise<ChangedTasks> {
+    const { by, reason, force, cascade, canceller = 'operator', queuedUntil, submittedAt, ...options } = cancel;
+    const { client, layout } = this.#target;
     const details = buildCancellation(canceller, {
       ...(by !== undefined && { by }),
       ...(reason !== undefined && { reason }),
       ...(force && { force }),
     });
     const plan: RunChange['plan'] = async (runs) => {
+      const paths = runs.map(({ taskId }) => layout.cancel(taskId));
       const [existing, requests] = await Promise.all([
         this.#findExisting(runs, ['status'], options),
-        readAll(
-          this.#client,
-          runs.map(({ taskId }) => layout.cancel(taskId)),
-          options,
-        ),
+        readAll(client, paths, options),
       ]);
       return runs.flatMap((run, at): RunWrite[] => {
-        const { taskId, znode } = run;
+        const { taskId } = run;
         // A request with a lost reply counts as accepted, so its cascade has to be stored even if the task has finished.
         const isOwed = cascade === true && options.guard?.inDoubt.has(taskId) === true;
         if ((existing.has(layout.status(taskId)) && !isOwed) || isQueuedAfter(run, queuedUntil)) return [];
-        const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
         // A workflow cancels its own steps as part of the clean-up that `force` skips.
         const isCascading = cascade || (force && run.spec !== undefined && isWorkflow(run.spec));
         const request = isCascading ? { ...details, cascade: true as const } : details;
-        return [{ run, parts: [check, ...planCancelRequest(layout.cancel(taskId), request, requests[at])] }];
+        return [
+          { run, parts: [toRunCheck(layout, run), ...planCancelRequest(layout.cancel(taskId), request, requests[at])] },
+        ];
       });
     };
-    const bound =
-      submittedAt === undefined ? plan : bindPlan(plan, { client: this.#client, layout, submittedAt }, options);
+    const bound = submittedAt === undefined ? plan : bindPlan(plan, { client, layout, submittedAt }, options);
     const changed = await this.#change(taskIds, { reads: 'outlines', plan: bound, isDone: isRunOver }, options);
     // The plan skips finished tasks, but a request with a lost reply may be what finished them.
     return [...new Set([...changed, ...(options.guard?.inDoubt.keys() ?? [])])];
@@ -177,26 +159,13 @@ export class TaskChangesStore {
    */
   async retry(taskId: TaskId, retry: StoreRetryOptions = {}): Promise<void> {
     const { retried, fresh, askedBefore, cuts, flags, keyedChildren = [], request, pages, work, ...options } = retry;
+    const target = this.#target;
     const plan: RunChange['plan'] = async ([run]) => {
       if (run === undefined) return [];
-      const target = { client: this.#client, layout: this.#layout };
       if (fresh !== true) await requireResumable(target, taskId, options);
-      const next = await this.#planNextRun(
-        run,
-        {
-          retried,
-          fresh,
-          ...(askedBefore && { askedBefore }),
-          ...(cuts && { cuts }),
-          ...(flags && { flags }),
-          request,
-          pages,
-          work,
-        },
-        options,
-      );
+      const next = await this.#planNextRun(run, retry, options);
       const parts = [...(await this.#planChildKeyChecks(keyedChildren, options)), ...next];
-      await notifyJoiners({ ...target, write: this.#write }, [run], options);
+      await notifyJoiners(target, [run], options);
       // The check comes last, because the first operation that is denied names the missing role.
       if (fresh !== true) return [{ run, parts: [...parts, ...(await planResumableCheck(target, taskId, options))] }];
       return [{ run, parts: [...(await this.#planFreshStart(run, options)), ...parts] }];
@@ -219,7 +188,7 @@ export class TaskChangesStore {
     run: TaskRun,
     resume: Pick<StoreRetryOptions, 'retried' | 'request' | 'work' | 'cuts' | 'flags' | 'pages'>,
   ): Promise<readonly TransactionPart[]> {
-    await requireResumable({ client: this.#client, layout: this.#layout }, run.taskId);
+    await requireResumable(this.#target, run.taskId);
     return this.#planNextRun(run, resume, { isResumed: true });
   }
 
@@ -228,12 +197,12 @@ export class TaskChangesStore {
     { guard: _, finishedUntil: __, ...options }: FinishedRunOptions,
   ): Promise<readonly TransactionPart[]> {
     const checkRetry = ({ taskId, run }: KeyedChild) => this.checkRetry(taskId, { ...options, run, isResumed: true });
-    return planChildKeyChecks({ client: this.#client, layout: this.#layout, checkRetry }, children, options);
+    return planChildKeyChecks({ ...this.#target, checkRetry }, children, options);
   }
 
   async #planFreshStart(run: TaskRun, options: StoreRetryOptions): Promise<readonly TransactionPart[]> {
-    const journals = await this.#planJournalDeletes([run], options);
-    return keepJoiners(journals.get(run.taskId) ?? [], this.#layout.signalsOf(run.taskId));
+    const journals = await planJournalDeletes(this.#target, [run], options);
+    return keepJoiners(journals.get(run.taskId) ?? [], this.#target.layout.signalsOf(run.taskId));
   }
 
   async #planNextRun(
@@ -278,9 +247,10 @@ export class TaskChangesStore {
     options: RequestOptions,
   ): Promise<readonly TransactionPart[]> {
     if (request === undefined) return [];
-    const path = this.#layout.request(taskId);
-    await addBucket(this.#client, this.#layout.requests, taskId);
-    const [exists] = await existAll(this.#client, [path], options);
+    const { client, layout } = this.#target;
+    const path = layout.request(taskId);
+    await addBucket(client, layout.requests, taskId);
+    const [exists] = await existAll(client, [path], options);
     const create = { op: 'create', path, data: encodeFamilyRequest(request) } as const;
     return exists ? [{ op: 'delete', path }, create] : [create];
   }
@@ -296,15 +266,16 @@ export class TaskChangesStore {
   }
 
   async #readFinishedZxid(taskId: TaskId, options: RequestOptions): Promise<Pick<Retried, 'finishedZxid'>> {
-    const [isRestored] = await existAll(this.#client, [this.#layout.restored], options);
-    const status = isRestored ? await this.#client.exists(this.#layout.status(taskId), options) : undefined;
+    const { client, layout } = this.#target;
+    const [isRestored] = await existAll(client, [layout.restored], options);
+    const status = isRestored ? await client.exists(layout.status(taskId), options) : undefined;
     return status ? { finishedZxid: status.czxid } : {};
   }
 
   async #readEarlierOutcomes({ taskId, spec }: TaskRun, options: RequestOptions): Promise<EarlierOutcomes> {
     if (spec === undefined || !isWorkflow(spec)) return {};
-    const [end] = await readOutlines(this.#client, [this.#layout.status(taskId)], options);
-    return { hadOpenUndo: findValue(toRecordResult('status', end, decodeStatus))?.error?.undoFailed };
+    const [end] = await readStatusOutlines(this.#target, [taskId], options);
+    return { hadOpenUndo: findValue(end)?.error?.undoFailed };
   }
 
   async #planRetry(
@@ -313,17 +284,17 @@ export class TaskChangesStore {
     options: StoreRetryOptions,
   ): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
-    const layout = this.#layout;
+    const { client, layout } = this.#target;
     const existing = await this.#findExisting([run], ['status', 'task', 'notice', ...LEFTOVERS], options);
     if (!existing.has(layout.task(taskId))) throw new TaskStoreError({ code: 'task_unknown', taskId });
     const isOtherRun = options.run !== undefined && options.run !== runNumber(znode.stat.version, spec);
     if (isOtherRun || !existing.has(layout.status(taskId)) || (await this.#dropLater([run], options)).length === 0)
       throw new TaskStoreError({ code: 'task_not_finished', taskId });
-    if (!options.isResumed) await requireUnneededOutcome({ client: this.#client, layout }, run, options);
-    const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
+    if (!options.isResumed) await requireUnneededOutcome(this.#target, run, options);
+    const claim = spec === undefined ? [] : await reclaimParts(client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
-    const notices = await planOwedNotices({ client: this.#client, layout }, [run], options);
+    const notices = await planOwedNotices(this.#target, [run], options);
     const earlier = retried && (await this.#readEarlierOutcomes(run, options));
     const data = withRetried(znode.data, retried, { callId: options.guard?.callId, ...notes, ...earlier });
     const parts: TransactionPart[] = [
@@ -345,13 +316,11 @@ export class TaskChangesStore {
     queue: string,
     { queuedUntil, ...options }: OpenRunOptions = {},
   ): Promise<ChangedTasks> {
-    const layout = this.#layout;
     const plan: RunChange['plan'] = async (runs) => {
       const existing = await this.#findExisting(runs, ['retry', 'status'], options);
+      const { retry, status } = this.#target.layout;
       return runs
-        .filter(
-          ({ taskId, spec }) => spec && !existing.has(layout.retry(taskId)) && !existing.has(layout.status(taskId)),
-        )
+        .filter(({ taskId, spec }) => spec && !existing.has(retry(taskId)) && !existing.has(status(taskId)))
         .filter((run) => !isQueuedAfter(run, queuedUntil))
         .map((run) => ({ run, parts: [this.#rewriteSpec(run, { queue })] }));
     };
@@ -370,7 +339,7 @@ export class TaskChangesStore {
       runs.flatMap((run): RunWrite[] => {
         const { taskId, znode, spec } = run;
         if (spec?.pinnedTo === undefined || spec.pinnedTo === release || isQueuedAfter(run, queuedUntil)) return [];
-        return [{ run, parts: [planPin({ path: this.#layout.task(taskId), znode, spec }, release)] }];
+        return [{ run, parts: [planPin({ path: this.#target.layout.task(taskId), znode, spec }, release)] }];
       });
     // The primary may have pinned an unpinned task again, even to the same release.
     const isDone: RunChange['isDone'] = (before, now) =>
@@ -384,14 +353,14 @@ export class TaskChangesStore {
    */
   start(taskIds: readonly TaskId[], options?: GuardedOptions): Promise<ChangedTasks> {
     const plan: RunChange['plan'] = async (runs) => {
-      const paths = runs.map(({ taskId }) => this.#layout.retry(taskId));
-      const retries = await readAll(this.#client, paths, options);
+      const paths = runs.map(({ taskId }) => this.#target.layout.retry(taskId));
+      const retries = await readAll(this.#target.client, paths, options);
       return runs.flatMap((run, at): RunWrite[] => {
         if (run.spec === undefined) return [];
         const parts: TransactionPart[] = [];
-        const retry = retries[at];
-        if (retry !== undefined && 'data' in retry && toRecordResult('retry', retry, decodeRetry).kind === 'found') {
-          const path = this.#layout.retry(run.taskId);
+        const retry = toZnode(retries[at]);
+        if (retry !== undefined && findRecord('retry', retry) !== undefined) {
+          const path = paths[at] as string;
           parts.push({ op: 'setData', path, data: dueRetry(retry.data), version: retry.stat.version });
         }
         return [{ run, parts: [...parts, this.#rewriteSpec(run, { notBefore: 0 })] }];
@@ -406,9 +375,8 @@ export class TaskChangesStore {
   async findNeeded(taskIds: readonly TaskId[], options: GuardedOptions): Promise<readonly TaskId[]> {
     const needed: TaskId[] = [];
     const plan: RunChange['plan'] = async (runs) => {
-      const removable = new Set(
-        await this.#findRemovable(runs, await this.#findExisting(runs, ['status'], options), options),
-      );
+      const existing = await this.#findExisting(runs, ['status'], options);
+      const removable = new Set(await this.#findRemovable(runs, existing, options));
       for (const run of runs) if (!removable.has(run)) needed.push(run.taskId);
       return [];
     };
@@ -429,7 +397,7 @@ export class TaskChangesStore {
       const plan: RunChange['plan'] = async (runs) => {
         const { eldest, descendants } = splitGenerations(runs.filter(isSelected));
         for (const { taskId } of descendants) later.push(taskId);
-        await markOnceAncestors({ client: this.#client, layout: this.#layout }, descendants, options);
+        await markOnceParents(this.#target, descendants, options);
         return this.#planRemove(eldest, options);
       };
       for (const taskId of await this.#change(left, { reads: 'outlines', plan, isDone }, options)) removed.add(taskId);
@@ -439,16 +407,16 @@ export class TaskChangesStore {
   }
 
   async #planRemove(runs: readonly TaskRun[], options: FinishedRunOptions): Promise<readonly RunWrite[]> {
-    const layout = this.#layout;
-    const target = { client: this.#client, layout };
+    const target = this.#target;
+    const { client, layout, write } = target;
     const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
     const finished = await this.#findRemovable(runs, existing, options);
-    await markOnceAncestors(target, finished, options);
+    await markOnceParents(target, finished, options);
     const marks = await planIncompleteMarks(target, finished, options);
     const specs = finished.map(({ spec }) => spec);
-    await this.#write(await planUndoneMarkers(this.#client, { layout, specs }, options), options);
-    const journals = await this.#planJournalDeletes(finished, options);
-    await notifyJoiners({ ...target, write: this.#write }, finished, options);
+    await write(await planUndoneMarkers(client, { layout, specs }, options), options);
+    const journals = await planJournalDeletes(target, finished, options);
+    await notifyJoiners(target, finished, options);
     const notices = await planOwedNotices(target, finished, options);
     return finished.map((run) => {
       const { taskId, znode } = run;
@@ -463,9 +431,9 @@ export class TaskChangesStore {
     existing: ReadonlySet<string>,
     options: FinishedRunOptions,
   ): Promise<readonly TaskRun[]> {
-    const layout = this.#layout;
+    const { layout } = this.#target;
     const ended = (await this.#dropLater(runs, options)).filter(({ taskId }) => existing.has(layout.status(taskId)));
-    return dropNeeded({ client: this.#client, layout }, ended, options);
+    return dropNeeded(this.#target, ended, options);
   }
 
   async #dropLater(
@@ -473,43 +441,34 @@ export class TaskChangesStore {
     { finishedUntil, ...options }: FinishedRunOptions,
   ): Promise<readonly TaskRun[]> {
     if (finishedUntil === undefined) return runs;
-    const paths = runs.map(({ taskId }) => this.#layout.status(taskId));
-    const results = await readOutlines(this.#client, paths, options);
+    const taskIds = runs.map(({ taskId }) => taskId);
+    const statuses = await readStatusOutlines(this.#target, taskIds, options);
     return runs.filter((_, at) => {
-      const status = toRecordResult('status', results[at], decodeStatus);
-      return status.kind === 'found' ? status.value.finishedAt <= finishedUntil : status.kind === 'unreadable';
+      const status = statuses[at];
+      return status?.kind === 'found' ? status.value.finishedAt <= finishedUntil : status?.kind === 'unreadable';
     });
   }
 
   #change(taskIds: readonly TaskId[], change: RunChange, options: GuardedOptions | undefined): Promise<ChangedTasks> {
-    return changeRuns({ client: this.#client, layout: this.#layout, write: this.#write }, { taskIds, change }, options);
-  }
-
-  #planJournalDeletes(runs: readonly TaskRun[], options?: RequestOptions): ReturnType<typeof planJournalDeletes> {
-    const taskIds = runs.map(({ taskId }) => taskId);
-    return planJournalDeletes(this.#client, { layout: this.#layout, taskIds }, options);
+    return changeRuns(this.#target, { taskIds, change }, options);
   }
 
   #rewriteSpec({ taskId, znode }: TaskRun, change: SpecChange): TransactionPart {
     const { version } = znode.stat;
-    return { op: 'setData', path: this.#layout.task(taskId), data: changedSpec(znode.data, change), version };
+    return { op: 'setData', path: this.#target.layout.task(taskId), data: changedSpec(znode.data, change), version };
   }
 
   /** Deletes the status last, because watchers treat a task without one as waiting. */
   #deleteEnd(taskId: TaskId, existing: ReadonlySet<string>): readonly TransactionPart[] {
-    const paths = [...LEFTOVERS, 'status' as const].map((kind) => this.#layout[kind](taskId));
+    const paths = [...LEFTOVERS, 'status' as const].map((kind) => this.#target.layout[kind](taskId));
     return paths.filter((path) => existing.has(path)).map((path) => ({ op: 'delete', path }));
   }
 
   /** Returns the paths of the tasks' records that exist. */
-  async #findExisting(
-    runs: readonly TaskRun[],
-    kinds: readonly RecordKind[],
-    options: RequestOptions | undefined,
-  ): Promise<ReadonlySet<string>> {
-    const paths = runs.flatMap(({ taskId }) => kinds.map((kind) => this.#layout[kind](taskId)));
-    const exists = await existAll(this.#client, paths, options);
-    return new Set(paths.filter((_, at) => exists[at]));
+  #findExisting(runs: readonly TaskRun[], kinds: readonly RecordKind[], options?: RequestOptions) {
+    const { client, layout } = this.#target;
+    const items = runs.flatMap(({ taskId }) => kinds.map((kind) => layout[kind](taskId)));
+    return selectExisting(client, { items, toPath: (path) => path }, options);
   }
 }
 

@@ -1,12 +1,7 @@
-import type { Coordination, RequestOptions, Znode } from '@reeve/client';
+import type { Coordination, ReadManyOptions, RequestOptions, Znode } from '@reeve/client';
 import {
   type Assignment,
-  decodeAssignment,
-  decodeProgress,
   decodeRetried,
-  decodeRetry,
-  decodeStatus,
-  findValue,
   hasSerialKey,
   isTaskId,
   Layout,
@@ -17,8 +12,6 @@ import {
   type ProgressRecord,
   pastAttempts,
   type RecordPage,
-  type RecordResult,
-  type Refusal,
   type Retried,
   type RetryRecord,
   type RunningStep,
@@ -30,8 +23,18 @@ import {
 import { toFenceParts } from '../families/record-pages.ts';
 import { writeMulti } from '../multi-write.ts';
 import { findBatched } from '../primary/batch-store.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import { readAll, toRecordResult, toSpecResult, unwrapRecord } from '../reads/read-records.ts';
+import { readSpecOutlines, readStatusOutlines } from '../reads/read-pages.ts';
+import {
+  findRecord,
+  type Results,
+  readAll,
+  readRecords,
+  requireReadable,
+  toRecordResult,
+  toSpecResult,
+  toZnode,
+  unwrapRecord,
+} from '../reads/read-records.ts';
 import { BYTES_PER_READ } from '../reads/read-sizes.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { StreamStore } from '../workers/stream-store.ts';
@@ -93,7 +96,8 @@ export class TaskStore {
     const refusals = await writeMulti(this.#client, { items, toParts, ordered, prefix: toFenceParts(items) }, options);
     if (refusals.some((refusal, at) => refusal?.part === 1 && items[at]?.spec.notify !== undefined))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
-    this.#checkFolders(refusals);
+    if (refusals.some((refusal) => refusal !== undefined && refusal.code !== 'node_exists'))
+      throw new TaskStoreError({ code: 'not_initialised', root: this.#layout.root });
     return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
   }
 
@@ -116,7 +120,7 @@ export class TaskStore {
     const [task, status, retry, cancel, head, state] = await readAll(this.#client, [...paths, ...streamPaths], options);
     const spec = unwrapRecord(toSpecResult(task));
     if (spec === undefined) return undefined;
-    const final = unwrapRecord(toRecordResult('status', status, decodeStatus));
+    const final = unwrapRecord(toRecordResult('status', status));
     const assignment = final === undefined ? await this.#findAssignment(taskId, options) : undefined;
     // An attempt that has ended between the two reads has left a status, or a retry record such as that of a suspension.
     const [lateStatus, lateRetry] =
@@ -125,8 +129,8 @@ export class TaskStore {
         : [];
     // The spec and the streams may have changed before the task finished.
     if (lateStatus?.ok) return this.describe(taskId, options);
-    const record = unwrapRecord(toRecordResult('retry', lateRetry?.ok ? lateRetry : retry, decodeRetry));
-    const retried = task !== undefined && 'data' in task ? decodeRetried(task.data) : undefined;
+    const record = unwrapRecord(toRecordResult('retry', lateRetry?.ok ? lateRetry : retry));
+    const retried = decodeRetried(toZnode(task)?.data ?? null);
     const known = {
       taskId,
       spec,
@@ -138,14 +142,10 @@ export class TaskStore {
       hasStreams: true as const,
       ...(state?.ok === true && { published: streams.toState(state) }),
     };
-    if (final !== undefined)
-      return {
-        ...known,
-        ...published,
-        state: final.outcome,
-        status: final,
-        attempts: pastAttempts({ status: final, retry: record }),
-      };
+    if (final !== undefined) {
+      const attempts = pastAttempts({ status: final, retry: record });
+      return { ...known, ...published, state: final.outcome, status: final, attempts };
+    }
     const [reported] = assignment === undefined ? [] : await this.readProgress([assignment.workerId], options);
     const progress = reported?.tasks[taskId] ?? record?.progress;
     const runningSteps = reported?.steps?.[taskId];
@@ -166,81 +166,47 @@ export class TaskStore {
     return (await this.#client.exists(this.#layout.status(taskId), options)) === undefined ? 'waiting' : undefined;
   }
 
-  async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly RecordResult<TaskSpec>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => toSpecResult(result));
+  async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Results<TaskSpec> {
+    return (await readAll(this.#client, taskIds.map(this.#layout.task), options)).map(toSpecResult);
   }
 
   /** Like `readSpecs`, without large payloads; see `readOutlines`. */
-  async readSpecOutlines(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<TaskSpec>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    return (await readOutlines(this.#client, paths, options)).map((result) => toSpecResult(result));
+  readSpecOutlines(taskIds: readonly TaskId[], options?: RequestOptions): Results<TaskSpec> {
+    return readSpecOutlines({ client: this.#client, layout: this.#layout }, taskIds, options);
   }
 
   /** Like `readStatuses`, without large results. */
-  async readStatusOutlines(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<TaskStatus>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.status(taskId));
-    return (await readOutlines(this.#client, paths, options)).map((result) =>
-      toRecordResult('status', result, decodeStatus),
-    );
+  readStatusOutlines(taskIds: readonly TaskId[], options?: RequestOptions): Results<TaskStatus> {
+    return readStatusOutlines({ client: this.#client, layout: this.#layout }, taskIds, options);
   }
 
   /** Reads the final status of each task. It is missing while the task is unfinished. */
-  async readStatuses(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<TaskStatus>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.status(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) =>
-      toRecordResult('status', result, decodeStatus),
-    );
+  readStatuses(taskIds: readonly TaskId[], options?: ReadManyOptions): Results<TaskStatus> {
+    return readRecords(this.#client, { name: 'status', paths: taskIds.map(this.#layout.status) }, options);
   }
 
   /** Like `readStatuses`, but only for as many of the first tasks as fit into about 1 MiB, and at least one. */
-  async readFirstStatuses(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<TaskStatus>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.status(taskId));
-    const results = await readAll(this.#client, paths, { ...options, bytesMax: BYTES_PER_READ });
-    return results.map((result) => toRecordResult('status', result, decodeStatus));
+  readFirstStatuses(taskIds: readonly TaskId[], options?: RequestOptions): Results<TaskStatus> {
+    return this.readStatuses(taskIds, { ...options, bytesMax: BYTES_PER_READ });
   }
 
   /** Reads the retry record of each task. It is missing if there was no earlier attempt. */
-  async readRetries(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<RetryRecord>[]> {
-    const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => toRecordResult('retry', result, decodeRetry));
+  readRetries(taskIds: readonly TaskId[], options?: RequestOptions): Results<RetryRecord> {
+    return readRecords(this.#client, { name: 'retry', paths: taskIds.map(this.#layout.retry) }, options);
   }
 
   /** Reads the progress records of workers. Progress is only a hint, so an unreadable record counts as empty. */
   async readProgress(workerIds: readonly string[], options?: RequestOptions): Promise<readonly ProgressRecord[]> {
-    const paths = workerIds.map((workerId) => this.#layout.progressOf(workerId));
-    return (await readAll(this.#client, paths, options)).map((result) => {
-      const found = toRecordResult('progress', result, decodeProgress);
-      return found.kind === 'found' ? found.value : { tasks: {} };
-    });
-  }
-
-  #checkFolders(refusals: readonly (Refusal | undefined)[]): void {
-    if (refusals.every((refusal) => refusal === undefined || refusal.code === 'node_exists')) return;
-    throw new TaskStoreError({ code: 'not_initialised', root: this.#layout.root });
+    const results = await readAll(this.#client, workerIds.map(this.#layout.progressOf), options);
+    return results.map((result) => findRecord('progress', result) ?? { tasks: {} });
   }
 
   async #findAssignment(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription['assignment']> {
     // A lost worker's tasks count as waiting, even before a primary has noticed.
     const living = await this.#client.getChildren(this.#layout.workers, options);
     const findOwn = () => this.#findOwnAssignment(taskId, living, options);
-    const sought = { layout: this.#layout, taskId, living };
-    const found = (await findOwn()) ?? (await findBatched(this.#client, sought, options));
+    const target = { client: this.#client, layout: this.#layout };
+    const found = (await findOwn()) ?? (await findBatched(target, { taskId, living }, options));
     // The batch may have been dissolved into assignments between the two reads.
     return found ?? findOwn();
   }
@@ -252,10 +218,8 @@ export class TaskStore {
   ): Promise<TaskDescription['assignment']> {
     const paths = workerIds.map((workerId) => this.#layout.assignment(workerId, taskId));
     for (const [i, result] of (await readAll(this.#client, paths, options)).entries()) {
-      const found = toRecordResult('assignment', result, decodeAssignment);
-      if (found.kind === 'missing') continue;
-      if (found.kind === 'unreadable') throw found.error;
-      return { ...found.value, workerId: workerIds[i] as string, since: found.ctime, fence: found.czxid };
+      const found = requireReadable('assignment', result);
+      if (found) return { ...found.value, workerId: workerIds[i] as string, since: found.ctime, fence: found.czxid };
     }
     return undefined;
   }
@@ -269,18 +233,16 @@ function toEncodedTask(task: LinkedTask | EncodedTask): EncodedTask {
 
 /** The children that a parent submits together share one page. */
 function mergePages(tasks: readonly LinkedTask[]): readonly RecordPage[] {
-  const byFolder = new Map<string, RecordPage[]>();
-  for (const { page } of tasks)
-    if (page !== undefined && byFolder.get(page.folder)?.push(page) === undefined) byFolder.set(page.folder, [page]);
-  return [...byFolder.values()].map((pages) => ({
-    ...(pages[0] as RecordPage),
-    entries: pages.flatMap(({ entries }) => entries),
+  const pages = tasks.flatMap(({ page }) => page ?? []);
+  return [...Map.groupBy(pages, ({ folder }) => folder).values()].map((some) => ({
+    ...(some[0] as RecordPage),
+    entries: some.flatMap(({ entries }) => entries),
   }));
 }
 
 /** Decodes a final status delivered in a watch event. Returns undefined if it must be read. */
 export function decodeStatusEvent(content: Znode): TaskStatus | undefined {
-  return findValue(toRecordResult('status', { ok: true, ...content }, decodeStatus));
+  return findRecord('status', { ok: true, ...content });
 }
 
 /** Leaves out the plan, which only the next run needs. */

@@ -3,7 +3,6 @@ import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import {
   acceptsSignal,
   type ChildLink,
-  FamilyRecord,
   isOpenWait,
   isWorkflow,
   type Layout,
@@ -19,11 +18,12 @@ import {
   WAIT_PATH_SEPARATOR,
 } from '@reeve/tasks';
 import { type FamilyTask, readFamilyTask } from '../families/family-task.ts';
-import { readStoredRecord } from '../families/record-pages.ts';
 import { hashEntryName } from '../journals/entry-hash.ts';
 import { listFolders, toChildren } from '../journals/journal-folders.ts';
 import { type EntryZnode, readJournalZnodes } from '../journals/read-journal.ts';
-import { existAll } from '../reads/read-records.ts';
+import { selectExisting, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
+import { readRunRecord } from './step-signals.ts';
 
 /** A listing takes no further nested workflows once it has this many waits. */
 const WAITS_LISTED_MAX = 100;
@@ -66,13 +66,11 @@ export interface FoundWaits {
 
 /** Searches a task, and the workflows that its steps run, for signal waits. */
 export class WaitFinder {
-  readonly #client: Coordination;
-  readonly #layout: Layout;
+  readonly #target: Target;
   readonly #options: RequestOptions | undefined;
 
-  constructor(client: Coordination, layout: Layout, options?: RequestOptions) {
-    this.#client = client;
-    this.#layout = layout;
+  constructor(target: Target, options?: RequestOptions) {
+    this.#target = target;
     this.#options = options;
   }
 
@@ -87,7 +85,7 @@ export class WaitFinder {
       (receiver) => !decided.has(receiver.step) && (signal === undefined || acceptsSignal(receiver, signal)),
     );
     if (receivers.length === 0) return { open, ahead: [], closed, requests };
-    const record = await this.#readRecord(task);
+    const record = await readRunRecord(this.#target, task, this.#options);
     const hasEnded = ({ step }: SignalReceiver) => record.list('end', step).at(-1)?.run === task.run;
     const ahead = new Map(receivers.filter((one) => !hasEnded(one)).map((one) => [one.step, one]));
     const [wantedKey, ...path] = wait?.split(WAIT_PATH_SEPARATOR) ?? [];
@@ -111,7 +109,7 @@ export class WaitFinder {
   }
 
   async #readOwn(taskId: TaskId, query: WaitQuery) {
-    const [client, layout, options] = [this.#client, this.#layout, this.#options];
+    const [{ client, layout }, options] = [this.#target, this.#options];
     // The answers are listed on both sides of the journal: a worker may consume one, or a sender add one, between the reads.
     const [[earlier = []], journal] = await Promise.all([
       listFolders(client, [layout.signalsOf(taskId)], options),
@@ -133,19 +131,18 @@ export class WaitFinder {
     const all = journal?.record.submittedAt === spec.submittedAt ? journal.znodes : [];
     const znodes = journal?.record.run === run ? all : [];
     const children = toChildren(listing as ReadResult) ?? [];
-    const folder = { version: findStat(stored)?.version, children };
+    const folder = { version: toZnode(stored)?.stat.version, children };
     // The sender of an answer writes the folder to learn the time, so a wait that has refused one is not listed.
-    const now = Math.max(query.now ?? 0, findStat(stored)?.mtime ?? 0);
+    const now = Math.max(query.now ?? 0, toZnode(stored)?.stat.mtime ?? 0);
     const answered = new Set([...earlier, ...children].map(parseAnswerName));
-    const plain = [...earlier, ...children].filter((child) => parseAnswerName(child) === undefined);
-    const pending = new Set(plain.map(parseSignalName));
+    const pending = new Set([...earlier, ...children].filter((child) => !parseAnswerName(child)).map(parseSignalName));
     const outrun = listOutrunWaits(
       znodes.map(({ entry }) => entry),
       ({ name, signals = [] }) => answered.has(hashEntryName(name)) || signals.some((one) => pending.has(one)),
     );
     const isTaken = (name: string) => answered.has(hashEntryName(name)) || outrun.has(name);
     // The clean-up of a workflow may begin a wait after the cancellation.
-    const cancelZxid = findStat(cancel)?.czxid ?? 0;
+    const cancelZxid = toZnode(cancel)?.stat.czxid ?? 0;
     const open = znodes.flatMap((znode): WaitTarget[] => {
       const { entry, czxid } = znode;
       const { signals = [], startedAt, wakeAt } = entry;
@@ -167,17 +164,15 @@ export class WaitFinder {
     return { task, open, decided, closed, requests, now };
   }
 
-  async #readRecord(task: FamilyTask): Promise<FamilyRecord> {
-    const [client, layout, options] = [this.#client, this.#layout, this.#options];
-    const stored = await readStoredRecord({ client, layout }, task, options);
-    return new FamilyRecord({ run: task.run, freshRun: task.retried?.freshRun }, stored?.entries);
-  }
-
   async #listUnfinished(links: readonly ChildLink[]): Promise<readonly ChildLink[]> {
     const own = links.filter(({ joined }) => !joined);
-    const paths = own.map(({ taskId }) => this.#layout.status(taskId));
-    const isFinished = await existAll(this.#client, paths, this.#options);
-    return own.filter((_, at) => !isFinished[at]);
+    const { client, layout } = this.#target;
+    const finished = await selectExisting(
+      client,
+      { items: own, toPath: ({ taskId }) => layout.status(taskId) },
+      this.#options,
+    );
+    return own.filter((link) => !finished.has(link));
   }
 }
 
@@ -198,7 +193,7 @@ export async function readOpenWaits(
     const journal = await readJournalZnodes(client, { layout, taskId }, options);
     if (!journal?.znodes.some(({ entry }) => isOpenWait(entry))) return [];
   }
-  const { open = [] } = (await new WaitFinder(client, layout, options).find(taskId, {})) ?? {};
+  const { open = [] } = (await new WaitFinder({ client, layout }, options).find(taskId, {})) ?? {};
   return open.toSorted((a, b) => a.znode.czxid - b.znode.czxid).map(({ wait }) => wait);
 }
 
@@ -214,8 +209,4 @@ function toStep(key: string): string {
 
 function withPrefix(target: WaitTarget, key: string): WaitTarget {
   return { ...target, wait: { ...target.wait, name: `${key}${WAIT_PATH_SEPARATOR}${target.wait.name}` } };
-}
-
-function findStat(result: ReadResult | undefined) {
-  return result !== undefined && 'stat' in result ? result.stat : undefined;
 }

@@ -1,16 +1,14 @@
 import { createHash } from 'node:crypto';
-import { codeOf } from '@reeve/base';
-import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
+import { ignoreCodes } from '@reeve/base';
+import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
 import {
   acceptsSignal,
   type BareRefusal,
   decodeRetried,
-  decodeSignal,
-  encodeSignal,
+  encodeRecord,
   encodeSignalAuditRequest,
   findBareRefusal,
   findFanOutKind,
-  findValue,
   isRenewedWait,
   isWorkflow,
   type Layout,
@@ -34,10 +32,11 @@ import { toInboxItem } from '../audit/inbox-items.ts';
 import { addPlainFolders } from '../cluster/initialise.ts';
 import type { FamilyTask } from '../families/family-task.ts';
 import { hashEntryName } from '../journals/entry-hash.ts';
-import { addBucket, listFolders, toChildren } from '../journals/journal-folders.ts';
+import { addBucket, listFolders, readFolder } from '../journals/journal-folders.ts';
 import { requireMigrated, toDataRecord } from '../migration/data-version.ts';
 import { writeOne } from '../multi-write.ts';
-import { existAll, readAll, toRecordResult, toSpecResult } from '../reads/read-records.ts';
+import { existAll, findRecord, readZnodes, toNames, toSpecResult, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 import { runNumber } from '../tasks/run-guard.ts';
 import { WaitFinder, type WaitTarget } from './open-waits.ts';
@@ -175,19 +174,13 @@ export class SignalStore {
   async send(taskId: TaskId, signal: OutgoingSignal, options?: RequestOptions): Promise<SendResult> {
     // A lagging server would hide a task that was just submitted or has just finished.
     await this.#client.sync(this.#layout.root, options);
-    const send = async (inbox: SignalAuditInbox) => {
+    return withAuditInbox(signal.sender, async (inbox) => {
       const sending = { ...signal, inbox };
       for (let conflicts = 0; conflicts < CONFLICTS_MAX; conflicts += 1) {
         const result = await this.#trySend(taskId, sending, options);
         if (result !== undefined) return result;
       }
       throw new TaskStoreError({ code: 'task_contended', taskId });
-    };
-    if (signal.sender.source !== 'http') return send('claimed');
-    // A console without the operator role cannot vouch for its callers.
-    return send('verified').catch((error: unknown) => {
-      if (codeOf(error) !== 'no_auth') throw error;
-      return send('claimed');
     });
   }
 
@@ -218,14 +211,11 @@ export class SignalStore {
     const { submittedAt } = spec;
     if (submittedAt !== (wanted ?? submittedAt)) throw new TaskStoreError({ code: 'task_unknown', taskId });
     const run = runNumber(version, spec);
-    const {
-      awaited = [],
-      askedBefore,
-      freshRun = 0,
-    } = (run > 0 && task !== undefined && 'data' in task && decodeRetried(task.data)) || {};
+    const retried = run > 0 ? decodeRetried(toZnode(task)?.data ?? null) : undefined;
+    const { awaited = [], askedBefore, freshRun = 0 } = retried ?? {};
     const since = awaited.flatMap((one) => (one.signal === signal.name ? one.run : []));
     const receipt = toReceiptName([submittedAt, signal.name, id, ...since]);
-    const children = listing !== undefined && 'children' in listing ? listing.children : [];
+    const children = toNames(listing);
     if (children.includes(receipt)) return 'duplicate';
     if (status?.ok === true) return 'finished';
     if (findFanOutKind(spec.work) !== undefined) return 'fan_out';
@@ -239,7 +229,7 @@ export class SignalStore {
     if (isAmbiguous && !hasRestarted && askedBefore?.includes(signal.name)) return 'renewed';
     // The record of a workflow decides where the signal goes.
     if (isWorkflow(spec)) requireMigrated(layout, toDataRecord(layout, dataVersion));
-    const stat = stored !== undefined && 'data' in stored ? stored.stat : undefined;
+    const stat = toZnode(stored)?.stat;
     const route = await this.#route({ taskId, spec, run, now: stat?.mtime ?? 0, children }, sending, options);
     if (isRefusal(route)) {
       // A concurrent call with the same id may have ended the wait during the search.
@@ -261,15 +251,14 @@ export class SignalStore {
     const pending = target ? target.folder.children.filter(parseAnswerName) : children.filter(isPlainSignal);
     if (pending.length >= SIGNALS_PENDING_MAX) return 'full';
     if (target === undefined) {
-      const data = encodeSignal({ ...signal, submittedAt, ...(isWorkflow(spec) && { sentIn: run }) });
+      const data = encodeRecord('signal', { ...signal, submittedAt, ...(isWorkflow(spec) && { sentIn: run }) });
       parts.push({ op: 'create', path: `${folder}/${signal.name}${receipt}`, data });
     } else {
       if (isNested && target.folder.version === undefined)
         await addBucket(this.#client, layout.signals, target.task.taskId);
       parts.push(...this.#planAnswer(target, signal, { isNested }));
     }
-    if (backlog === undefined || !('data' in backlog)) await addPlainFolders(this.#client, layout.signalAuditFolders);
-    else if (backlog.stat.numChildren >= SIGNAL_AUDIT_BACKLOG_MAX) return 'audit_full';
+    if (!(await makeAuditRoom({ client: this.#client, layout }, toZnode(backlog)))) return 'audit_full';
     const auditRequest = encodeSignalAuditRequest({ ...sender, taskId, name: signal.name });
     parts.push(
       ...[receipt, ...bareReceipts].map((name) => ({ op: 'create', path: `${folder}/${name}`, data: null }) as const),
@@ -292,7 +281,7 @@ export class SignalStore {
       return { accepted: [...new Set(receivers.flatMap(({ signals }) => signals))] };
     // Read before the journal, so that a signal which a wait takes meanwhile is in one of them.
     const pending = isBare ? await this.#listUntaken(recipient, options) : [];
-    const finder = new WaitFinder(this.#client, this.#layout, options);
+    const finder = new WaitFinder({ client: this.#client, layout: this.#layout }, options);
     const found = await finder.find(taskId, { now, signal: name, limit: 1 });
     if (found === undefined) return 'finished';
     const { open, ahead, requests } = found;
@@ -307,7 +296,7 @@ export class SignalStore {
   /** Names the pending signals without a wait. A workflow may never take those of an earlier run. */
   async #listUntaken({ taskId, run, children }: Recipient, options?: RequestOptions): Promise<readonly string[]> {
     const paths = children.filter(isPlainSignal).map((child) => `${this.#layout.signalsOf(taskId)}/${child}`);
-    const signals = paths.length === 0 ? [] : await this.#readSignals(paths, options);
+    const signals = await this.#readSignals(paths, options);
     return signals.flatMap(({ record }) => (record && (record.sentIn ?? run) === run ? record.name : []));
   }
 
@@ -318,7 +307,7 @@ export class SignalStore {
   ): Promise<Route | SendResult> {
     to.run ??= run;
     if (to.run !== run) return { open: [] };
-    const finder = new WaitFinder(this.#client, this.#layout, options);
+    const finder = new WaitFinder({ client: this.#client, layout: this.#layout }, options);
     const found = await finder.find(taskId, { now, wait: to.wait, limit: Number.POSITIVE_INFINITY });
     if (found === undefined) return 'finished';
     const target = found.open.find(({ wait }) => wait.name === to.wait);
@@ -339,7 +328,7 @@ export class SignalStore {
   ): readonly TransactionPart[] {
     const { taskId, spec, run } = task;
     const path = this.#layout.signalsOf(taskId);
-    const data = encodeSignal({ ...signal, submittedAt: spec.submittedAt, wait: ownName, run });
+    const data = encodeRecord('signal', { ...signal, submittedAt: spec.submittedAt, wait: ownName, run });
     const guards: TransactionPart[] = [
       toFolderWrite(path, folder.version),
       { op: 'check', path: this.#layout.task(taskId), version: task.znode.stat.version },
@@ -352,11 +341,7 @@ export class SignalStore {
   }
 
   /** Returns false after a conflict. @param parts the first one writes the task's folder */
-  async #write(
-    taskId: TaskId,
-    parts: readonly TransactionPart[],
-    options: RequestOptions | undefined,
-  ): Promise<boolean> {
+  async #write(taskId: TaskId, parts: readonly TransactionPart[], options?: RequestOptions): Promise<boolean> {
     const refusal = await writeOne(this.#client, parts, options);
     if (refusal?.part === 0 && refusal.code === 'no_node') await addBucket(this.#client, this.#layout.signals, taskId);
     return refusal === undefined;
@@ -364,8 +349,7 @@ export class SignalStore {
 
   /** Lists the names of each task's pending signals. */
   async listPending(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly (readonly string[])[]> {
-    const folders = taskIds.map((taskId) => this.#layout.signalsOf(taskId));
-    const listings = await listFolders(this.#client, folders, options);
+    const listings = await listFolders(this.#client, taskIds.map(this.#layout.signalsOf), options);
     return listings.map((children = []) => children.flatMap((child) => parseSignalName(child) ?? []));
   }
 
@@ -376,19 +360,15 @@ export class SignalStore {
   ): Promise<boolean> {
     const [children = []] = await listFolders(this.#client, [this.#layout.signalsOf(taskId)]);
     const hash = wait === undefined ? '' : hashEntryName(wait);
-    return children.some((child) =>
-      isPlainSignal(child) ? names.includes(parseSignalName(child) as string) : parseAnswerName(child) === hash,
-    );
+    return children.some((child) => isNamedSignal(child, names) || parseAnswerName(child) === hash);
   }
 
   /** Reads a task's pending signals and answers, oldest first. */
   async readPending(taskId: TaskId, options?: RequestOptions): Promise<readonly StoredSignal[]> {
     const folder = this.#layout.signalsOf(taskId);
     const [children = []] = await listFolders(this.#client, [folder], options);
-    return this.#readSignals(
-      children.filter(parseSignalName).map((child) => `${folder}/${child}`),
-      options,
-    );
+    const paths = children.filter(parseSignalName).map((child) => `${folder}/${child}`);
+    return this.#readSignals(paths, options);
   }
 
   /** Reads the signals for one wait. */
@@ -400,15 +380,13 @@ export class SignalStore {
     // From here on, a sender to any of these workflows finds the wait.
     if (outer.length > 0) await Promise.all(chain.map((task) => touchFolder(target, task)));
     const folder = this.#layout.signalsOf(taskId);
-    const parts = (['getData', 'getChildren'] as const).map((op) => ({ op, path: folder }));
-    const [stored, listing] = await this.#client.multiRead(parts);
-    const children = toChildren(listing as ReadResult) ?? [];
+    const { znode, children = [] } = await readFolder(this.#client, folder);
     const answers = children.filter(parseAnswerName);
     const hashes = new Set(answers.length === 0 ? [] : [...pending].map(hashEntryName));
     const orphans = answers.filter((child) => !hashes.has(parseAnswerName(child) as string));
     const wanted = [
       ...answers.filter((child) => parseAnswerName(child) === hashEntryName(wait) && !orphans.includes(child)),
-      ...children.filter((child) => isPlainSignal(child) && names.includes(parseSignalName(child) as string)),
+      ...children.filter((child) => isNamedSignal(child, names)),
     ];
     const read = await this.#readSignals(wanted.map((child) => `${folder}/${child}`));
     const isOwn = (signal: StoredSignal): signal is ReadableSignal =>
@@ -425,10 +403,7 @@ export class SignalStore {
       signals: signals.sort((a, b) => a.czxid - b.czxid),
       touches: outer.map((task) => toTouch(target, task)),
       stale: [...orphans.map((child) => `${folder}/${child}`), ...read.flatMap((one) => (isOwn(one) ? [] : one.path))],
-      check:
-        stored !== undefined && 'data' in stored
-          ? { op: 'check', path: folder, version: stored.stat.version }
-          : undefined,
+      check: znode && { op: 'check', path: folder, version: znode.stat.version },
     };
   }
 
@@ -442,9 +417,7 @@ export class SignalStore {
     for (let depth = 1; depth < chain.length && names.length > 0; depth += 1) {
       const folder = this.#layout.signalsOf((chain[depth] as FamilyTask).taskId);
       const [children = []] = await listFolders(this.#client, [folder]);
-      const wanted = children.filter(
-        (child) => isPlainSignal(child) && names.includes(parseSignalName(child) as string),
-      );
+      const wanted = children.filter((child) => isNamedSignal(child, names));
       const read = await this.#readSignals(wanted.map((child) => `${folder}/${child}`));
       const readable = read.filter((signal): signal is ReadableSignal => signal.record !== undefined);
       found.push(...(await selectCurrent(target, { chain: chain.slice(0, depth + 1), sinceRun }, readable)));
@@ -453,15 +426,13 @@ export class SignalStore {
   }
 
   async #readSignals(paths: readonly string[], options?: RequestOptions): Promise<readonly StoredSignal[]> {
-    const results = await readAll(this.#client, paths, options);
-    return results
-      .flatMap((result, at) => {
-        if (!('data' in result)) return [];
-        const path = paths[at] as string;
-        const record = findValue(toRecordResult('signal', result, decodeSignal));
-        const { ctime, czxid } = result.stat;
-        return { path, record, sentAt: ctime, czxid };
-      })
+    return (await readZnodes(this.#client, paths, options))
+      .map((znode) => ({
+        path: znode.path,
+        record: findRecord('signal', znode),
+        sentAt: znode.stat.ctime,
+        czxid: znode.stat.czxid,
+      }))
       .sort((a, b) => a.czxid - b.czxid || readSignalPosition(a.path) - readSignalPosition(b.path));
   }
 }
@@ -478,12 +449,28 @@ function isRefusal(route: Route | SendResult): route is SendResult {
 }
 
 /** @param version undefined if the folder is missing */
-function toFolderWrite(path: string, version: number | undefined): TransactionPart {
+export function toFolderWrite(path: string, version: number | undefined): TransactionPart {
   return version === undefined ? { op: 'create', path, data: null } : { op: 'setData', path, data: null, version };
 }
 
-function isPlainSignal(child: string): boolean {
+export function isPlainSignal(child: string): boolean {
   return parseSignalName(child) !== undefined && parseAnswerName(child) === undefined;
+}
+
+function isNamedSignal(child: string, names: readonly string[]): boolean {
+  return isPlainSignal(child) && names.includes(parseSignalName(child) as string);
+}
+
+/** Writes to the audit inbox that the sender may use. A console without the operator role cannot vouch for its callers. */
+export async function withAuditInbox<T>({ source }: SignalSender, write: (inbox: SignalAuditInbox) => Promise<T>) {
+  const verified = source === 'http' ? await write('verified').catch(ignoreCodes('no_auth')) : undefined;
+  return verified ?? write('claimed');
+}
+
+/** Creates an audit inbox that is missing. Returns false if it is full. */
+export async function makeAuditRoom({ client, layout }: Target, inbox: Znode | undefined): Promise<boolean> {
+  if (inbox === undefined) await addPlainFolders(client, layout.signalAuditFolders);
+  return (inbox?.stat.numChildren ?? 0) < SIGNAL_AUDIT_BACKLOG_MAX;
 }
 
 export function toReceiptName(identity: readonly unknown[]): string {

@@ -1,11 +1,12 @@
 /* Which pending signals the signal step of a workflow may take. See ADR 61. */
 
-import type { TransactionPart } from '@reeve/client';
+import type { RequestOptions, TransactionPart } from '@reeve/client';
 import { FamilyRecord, findFanOutKind, type SignalRecord, type TaskId } from '@reeve/tasks';
-import { type FamilyTask, readFamilyTask, type Target } from '../families/family-task.ts';
+import { type FamilyTask, readFamilyTask } from '../families/family-task.ts';
 import { readStoredRecord } from '../families/record-pages.ts';
 import { addBucket } from '../journals/journal-folders.ts';
 import { writeOne } from '../multi-write.ts';
+import type { Target } from '../target.ts';
 
 /** Deleting and resubmitting ids can form a cycle. */
 const DEPTH_MAX = 100;
@@ -49,11 +50,16 @@ export async function selectCurrent<Signal extends Sent>(
   if (own.every((signal) => findSendingRun(signal.record) === holder.run)) return own;
   let since = sinceRun;
   for (const [at, outer] of chain.slice(1).entries()) {
-    const stored = await readStoredRecord(target, outer);
-    const record = new FamilyRecord({ run: outer.run, freshRun: outer.retried?.freshRun }, stored?.entries);
+    const record = await readRunRecord(target, outer);
     since = toOuterRun(record, { taskId: (chain[at] as FamilyTask).taskId, sinceRun: since });
   }
   return own.filter((signal) => findSendingRun(signal.record) >= since);
+}
+
+/** Reads the family record of a workflow's current run. */
+export async function readRunRecord(target: Target, task: FamilyTask, options?: RequestOptions): Promise<FamilyRecord> {
+  const stored = await readStoredRecord(target, task, options);
+  return new FamilyRecord({ run: task.run, freshRun: task.retried?.freshRun }, stored?.entries);
 }
 
 /** Translates the earliest run of a nested workflow whose signals a step takes into a run of the workflow around it. */

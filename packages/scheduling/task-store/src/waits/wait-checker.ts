@@ -8,7 +8,6 @@
 
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
-  decodeRetry,
   findKeyDeadlock,
   isSerialKey,
   isTaskId,
@@ -18,15 +17,8 @@ import {
   type TaskSpec,
 } from '@reeve/tasks';
 import { addPlainFolders } from '../cluster/initialise.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import {
-  existAll,
-  readAll,
-  readParts,
-  SMALL_READS_PER_REQUEST,
-  toRecordResult,
-  toSpecResult,
-} from '../reads/read-records.ts';
+import { readSpecOutlines } from '../reads/read-pages.ts';
+import { existAll, findRecord, listSmall, readAll, toSpecResult } from '../reads/read-records.ts';
 import { toMarkerFolders } from '../tasks/markers.ts';
 
 const ANCESTORS_MAX = 100;
@@ -117,8 +109,7 @@ export class WaitChecker {
     const [task, record, status] = await readAll(this.#client, paths, this.#request);
     const spec = toSpecResult(task);
     if (spec.kind !== 'found' || status?.ok === true) return [];
-    const retry = toRecordResult('retry', record, decodeRetry);
-    const { anyOf = [], allOf = [] } = (retry.kind === 'found' && retry.value.suspended) || {};
+    const { anyOf = [], allOf = [] } = findRecord('retry', record)?.suspended ?? {};
     const { keys = [], unique } = spec.value;
     const member = { taskId, keys, isUnique: unique !== undefined, awaited: [...anyOf, ...allOf] };
     const lineage = [member, ...(await this.#readLineage(spec.value.parent, depth - 1))];
@@ -128,11 +119,9 @@ export class WaitChecker {
 
   async #readMarkers(taskIds: readonly TaskId[]): Promise<readonly (readonly TaskId[])[]> {
     const layout = this.#layout;
-    const parts = taskIds.map((taskId) => ({ op: 'getChildren' as const, path: layout.signalsOf(taskId) }));
-    const listings = await readParts(this.#client, { parts, perRequest: SMALL_READS_PER_REQUEST }, this.#request);
+    const listings = await listSmall(this.#client, taskIds.map(layout.signalsOf), this.#request);
     return taskIds.map((taskId, at) => {
-      const listing = listings[at];
-      const names = listing !== undefined && 'children' in listing ? listing.children : [];
+      const names = listings[at] ?? [];
       return names
         .map((name) => `${layout.signalsOf(taskId)}/${name}`.replace(layout.blockedBy(taskId), ''))
         .filter(isTaskId);
@@ -140,9 +129,8 @@ export class WaitChecker {
   }
 
   async #readUnfinished(taskIds: readonly TaskId[]): Promise<ReadonlyMap<TaskId, Unfinished>> {
-    const pathsOf = (kind: 'task' | 'status') => taskIds.map((taskId) => this.#layout[kind](taskId));
-    const specs = (await readOutlines(this.#client, pathsOf('task'), this.#request)).map(toSpecResult);
-    const isFinished = await existAll(this.#client, pathsOf('status'), this.#request);
+    const specs = await readSpecOutlines({ client: this.#client, layout: this.#layout }, taskIds, this.#request);
+    const isFinished = await existAll(this.#client, taskIds.map(this.#layout.status), this.#request);
     const unfinished = new Map<TaskId, Unfinished>();
     for (const [at, taskId] of taskIds.entries()) {
       const spec = specs[at];

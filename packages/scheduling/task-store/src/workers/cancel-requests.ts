@@ -2,12 +2,9 @@ import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '
 import {
   buildCancellation,
   type Cancellation,
-  decodeCancellation,
   decodeCanceller,
-  decodeStatus,
-  encodeCancellation,
+  encodeRecord,
   findStandingCancellation,
-  findValue,
   isStopRequest,
   isWorkflow,
   type Layout,
@@ -16,23 +13,22 @@ import {
   toCascadeReason,
 } from '@reeve/tasks';
 import { readOutlines } from '../reads/read-pages.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { findRecord, readZnode, toZnode } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 
 /** Reads a task's cancellation request. Returns undefined if there is none. */
 export async function readCancellation(
   client: Coordination,
   { layout, taskId }: { readonly layout: Layout; readonly taskId: TaskId },
 ): Promise<Cancellation | undefined> {
-  const [result] = await readAll(client, [layout.cancel(taskId)]);
-  return toCancellation(result);
+  return toCancellation(await readZnode(client, layout.cancel(taskId)));
 }
 
 /** Decodes a cancellation request. Returns undefined if there is none. */
 export function toCancellation(result: ReadResult | undefined): Cancellation | undefined {
   if (result?.ok !== true) return undefined;
-  const found = toRecordResult('cancellation', result, decodeCancellation);
   // A request without details has no data.
-  return found.kind === 'found' ? found.value : {};
+  return findRecord('cancellation', result) ?? {};
 }
 
 /**
@@ -40,19 +36,19 @@ export function toCancellation(result: ReadResult | undefined): Cancellation | u
  * before its worker received it. It then stays until the task is deleted or retried.
  */
 export async function readFinishedRequests(
-  { client, layout }: { readonly client: Coordination; readonly layout: Layout },
-  taskIds: readonly TaskId[],
+  { client, layout }: Target,
+  tasks: readonly { readonly taskId: TaskId }[],
   options?: RequestOptions,
 ): Promise<ReadonlyMap<TaskId, { readonly isNeeded: boolean; readonly version: number }>> {
-  const paths = taskIds.flatMap((taskId) => [layout.cancel(taskId), layout.status(taskId)]);
+  const paths = tasks.flatMap(({ taskId }) => [layout.cancel(taskId), layout.status(taskId)]);
   const results = await readOutlines(client, paths, options);
   return new Map(
-    taskIds.map((taskId, at) => {
+    tasks.map(({ taskId }, at) => {
       const request = results[2 * at];
-      const status = findValue(toRecordResult('status', results[2 * at + 1], decodeStatus));
+      const status = findRecord('status', results[2 * at + 1]);
       const isRecorded = status !== undefined && findStandingCancellation(status, undefined)?.cascade === true;
       const isNeeded = toCancellation(request)?.cascade === true && !isRecorded;
-      return [taskId, { isNeeded, version: request !== undefined && 'stat' in request ? request.stat.version : 0 }];
+      return [taskId, { isNeeded, version: toZnode(request)?.stat.version ?? 0 }];
     }),
   );
 }
@@ -67,13 +63,15 @@ export function planCancelRequest(
   existing: ReadResult | undefined,
 ): readonly TransactionPart[] {
   if (existing === undefined || !('stat' in existing)) {
-    return [{ op: 'create', path, data: Object.keys(wanted).length === 0 ? null : encodeCancellation(wanted) }];
+    return [
+      { op: 'create', path, data: Object.keys(wanted).length === 0 ? null : encodeRecord('cancellation', wanted) },
+    ];
   }
   const current = toCancellation(existing) ?? {};
   const isReplaced = isStopRequest(current) && !isStopRequest(wanted);
   const merged = isReplaced ? wanted : buildCancellation(decodeCanceller(current), { ...wanted, ...current });
   if (!isReplaced && merged.force === current.force && merged.cascade === current.cascade) return [];
-  return [{ op: 'setData', path, data: encodeCancellation(merged), version: existing.stat.version }];
+  return [{ op: 'setData', path, data: encodeRecord('cancellation', merged), version: existing.stat.version }];
 }
 
 /** Returns the request of a child that is cancelled with its parent. It inherits `by`, `force` and `cascade`. */

@@ -6,7 +6,7 @@ import {
   type Completion,
   dropDetails,
   encodeFamilyRequest,
-  encodeRetry,
+  encodeRecord,
   encodeStatus,
   type Layout,
   RECORD_BYTES_MAX,
@@ -14,7 +14,7 @@ import {
   type TaskId,
   type TaskStatus,
 } from '@reeve/tasks';
-import { failedMultiPart, writeMulti } from '../multi-write.ts';
+import { failedMultiPart, type Refusals, writeMulti } from '../multi-write.ts';
 
 /** For fewer statuses, the success mark costs more than the reads that it saves. */
 const MARKED_STATUSES_MIN = 4;
@@ -48,7 +48,6 @@ type Target = CompletionWrite & {
 };
 type RetryForm = 'create' | 'setData';
 type Item = OwnedCompletion & { readonly form: RetryForm; readonly record: Encoded };
-type Refusals = readonly (Refusal | undefined)[];
 
 /** The coordinator rejected a completion for a reason other than being too late. */
 export interface CompletionFacts {
@@ -115,30 +114,15 @@ async function writeItems(target: Target, items: readonly Item[]): Promise<Refus
 }
 
 async function writeGroups(target: Target, items: readonly Item[]): Promise<Refusals> {
-  const groups = groupByBatch(items);
-  if (groups.length === 1) return await writeGroup(target, items);
-  const refusals: (Refusal | undefined)[] = new Array(items.length);
-  await Promise.all(
-    groups.map(async (positions) => {
-      const found = await writeGroup(
-        target,
-        positions.map((at) => items[at] as Item),
-      );
-      for (const [i, at] of positions.entries()) refusals[at] = found[i];
-    }),
-  );
-  return refusals;
-}
-
-/** Groups item indexes by batch. Items with their own assignments form one group. */
-function groupByBatch(items: readonly Item[]): readonly (readonly number[])[] {
-  const groups = new Map<string | undefined, number[]>();
-  for (const [at, { completion }] of items.entries()) {
-    const group = groups.get(completion.batch);
-    if (group === undefined) groups.set(completion.batch, [at]);
-    else group.push(at);
-  }
-  return [...groups.values()];
+  // Items with their own assignments form one group.
+  const groups = Map.groupBy(items, ({ completion }) => completion.batch);
+  if (groups.size === 1) return await writeGroup(target, items);
+  const refusals = new Map<Item, Refusal | undefined>();
+  const write = async (group: readonly Item[]) => {
+    for (const [at, refusal] of (await writeGroup(target, group)).entries()) refusals.set(group[at] as Item, refusal);
+  };
+  await Promise.all(groups.values().map(write));
+  return items.map((item) => refusals.get(item));
 }
 
 /**
@@ -191,7 +175,7 @@ function outcomePart(layout: Layout, { completion: { kind, taskId }, form, recor
 function encode(completion: Completion): Encoded {
   return completion.kind === 'final'
     ? checkedStatus(completion.status)
-    : { data: encodeRetry(completion.record), isPlainSuccess: false };
+    : { data: encodeRecord('retry', completion.record), isPlainSuccess: false };
 }
 
 /** An oversized result fails its task. Dropping the write would leave the task running forever. */
@@ -216,10 +200,8 @@ function checkedStatus(status: TaskStatus): Encoded {
 async function writeOtherForm(target: Target, items: readonly Item[], refusals: Refusals): Promise<Refusals> {
   const again = [...items.keys()].filter((i) => items[i]?.completion.kind === 'retry' && refusals[i]?.part === 0);
   if (again.length === 0) return refusals;
-  const second = await writeItems(
-    target,
-    again.map((i) => otherForm(items[i] as Item)),
-  );
+  const corrected = again.map((i) => otherForm(items[i] as Item));
+  const second = await writeItems(target, corrected);
   return refusals.map((refusal, i) => (again.includes(i) ? second[again.indexOf(i)] : refusal));
 }
 

@@ -2,9 +2,8 @@ import { ignoreCodes } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   type Completion,
-  decodePermit,
-  encodePermit,
-  findValue,
+  decodeRecord,
+  encodeRecord,
   type KeyHold,
   type Layout,
   type PermitRecord,
@@ -12,7 +11,7 @@ import {
 } from '@reeve/tasks';
 import { addBucket, listFolders } from '../journals/journal-folders.ts';
 import { writeOne } from '../multi-write.ts';
-import { readAll, toRecordResult } from '../reads/read-records.ts';
+import { findRecord, readZnodes } from '../reads/read-records.ts';
 import { writeHolds } from './hold-store.ts';
 
 const SLOTS_READ_MAX = 10_000;
@@ -56,10 +55,9 @@ export class PermitStore {
 
   /** Leaves out the permits that are missing or unreadable. */
   async read(paths: readonly string[]): Promise<readonly StoredPermit[]> {
-    const results = await readAll(this.#client, paths, this.#options);
-    return results.flatMap((result, at) => {
-      const record = findValue(toRecordResult('permit', result, decodePermit));
-      return record && 'stat' in result ? [{ path: paths[at] as string, version: result.stat.version, record }] : [];
+    return (await readZnodes(this.#client, paths, this.#options)).flatMap((znode) => {
+      const record = findRecord('permit', znode);
+      return record ? { path: znode.path, version: znode.stat.version, record } : [];
     });
   }
 
@@ -72,8 +70,7 @@ export class PermitStore {
     const permits = await this.read((await this.list()).slice(0, SLOTS_READ_MAX));
     return permits.flatMap(({ path, record }) => {
       const taskId = this.#layout.ownerOfPermit(path) as TaskId;
-      const own = unlent.get(taskId) ?? new Set(findKeys(taskId));
-      unlent.set(taskId, own);
+      const own = unlent.getOrInsertComputed(taskId, () => new Set(findKeys(taskId)));
       const keys = record.state === 'granted' ? record.keys : [];
       return keys.filter((key) => !own.delete(key)).map((key) => ({ taskId, key }));
     });
@@ -82,12 +79,14 @@ export class PermitStore {
   /** Reads a permit and the time of its last write. If it exists, `onChange` is called at its next change. */
   async watch(path: string, onChange: () => void): Promise<(StoredPermit & { readonly at: number }) | undefined> {
     const found = await this.#client.getData(path, { watch: onChange }).catch(ignoreCodes('no_node'));
-    return found && { path, version: found.stat.version, record: decodePermit(found.data), at: found.stat.mtime };
+    return (
+      found && { path, version: found.stat.version, record: decodeRecord('permit', found.data), at: found.stat.mtime }
+    );
   }
 
   /** Creates a permit, unless it exists. It ends with the worker's session at the latest. */
   async create(taskId: TaskId, { path, record }: Omit<StoredPermit, 'version'>): Promise<void> {
-    const create = () => this.#client.create(path, encodePermit(record), { mode: 'ephemeral' });
+    const create = () => this.#client.create(path, encodeRecord('permit', record), { mode: 'ephemeral' });
     const isCreated = await create().then(() => true, ignoreCodes('no_node', 'node_exists'));
     if (isCreated) return;
     await addBucket(this.#client, this.#layout.permits, taskId);
@@ -96,7 +95,7 @@ export class PermitStore {
 
   /** Replaces a permit, unless it has changed since `version`. */
   async update({ path, version, record }: StoredPermit): Promise<void> {
-    await writeOne(this.#client, [{ op: 'setData', path, data: encodePermit(record), version }]);
+    await writeOne(this.#client, [{ op: 'setData', path, data: encodeRecord('permit', record), version }]);
   }
 
   /** Deletes a permit. The holds and marks are written first, so that no other step gets the room that it frees. */

@@ -8,7 +8,7 @@ import {
   type StreamPage,
   type TaskId,
 } from '@reeve/tasks';
-import { readAll } from '../reads/read-records.ts';
+import { readAll, readZnode, toZnode } from '../reads/read-records.ts';
 import { TaskStoreError } from '../task-store-error.ts';
 
 /** The head of a task's streams as it was read. */
@@ -89,7 +89,7 @@ export class StreamStore {
 
   #toZnode(result: ReadResult | undefined): Znode | undefined {
     if (result?.ok === false && result.code !== 'no_node') throw this.#unreadable(result.code);
-    return result !== undefined && 'data' in result ? result : undefined;
+    return toZnode(result);
   }
 
   #decode<Page extends StreamPage>(znode: Znode | undefined): Page {
@@ -109,8 +109,8 @@ export async function measureStreams(
   headPath: string,
   options?: RequestOptions,
 ): Promise<number> {
-  const [found] = await readAll(client, [headPath], options);
-  if (found === undefined || !('data' in found)) return 0;
+  const found = await readZnode(client, headPath, options);
+  if (found === undefined) return 0;
   const { bytes = 0, stateBytes = 0 } = decodeStreamPage<StreamHead>(found.data) ?? {};
   return bytes + stateBytes + headPath.length * (found.stat.numChildren + 1);
 }

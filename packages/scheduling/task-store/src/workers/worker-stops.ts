@@ -2,7 +2,8 @@ import { tryParseJson } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Layout } from '@reeve/tasks';
 import { writeOne } from '../multi-write.ts';
-import { readAll } from '../reads/read-records.ts';
+import { readZnodes } from '../reads/read-records.ts';
+import type { Target } from '../target.ts';
 
 /**
  * How a worker was stopped. `idle`: it has recorded the result of every repeatable attempt that it began, so any other
@@ -28,16 +29,12 @@ export async function recordWorkerStop(
 
 /** Returns those of the departed workers that were stopped gracefully. */
 export async function readWorkerStops(
-  client: Coordination,
-  { layout, workerIds }: { readonly layout: Layout; readonly workerIds: readonly string[] },
+  { client, layout }: Target,
+  workerIds: readonly string[],
 ): Promise<ReadonlyMap<string, WorkerStop>> {
-  const results = await readAll(
-    client,
-    workerIds.map((workerId) => layout.assignmentsOf(workerId)),
-  );
   const stops = new Map<string, WorkerStop>();
-  for (const [at, result] of results.entries()) {
-    const { stop } = (('data' in result && tryParseJson(result.data)) || {}) as { readonly stop?: unknown };
+  for (const { at, data } of await readZnodes(client, workerIds.map(layout.assignmentsOf))) {
+    const { stop } = Object(tryParseJson(data));
     if (stop === 'idle' || stop === 'busy') stops.set(workerIds[at] as string, stop);
   }
   return stops;

@@ -5,17 +5,12 @@ import {
   type CheckpointRecord,
   type Completion,
   type Declarations,
-  decodeAssignment,
-  decodeBatch,
-  decodeCheckpoint,
-  decodeRetry,
   encodeAssignment,
-  encodeCheckpoint,
-  encodeProgress,
+  encodeRecord,
   encodeWorker,
-  findValue,
   hasRetryRecord,
   Layout,
+  listAssignmentPaths,
   type PastAttempt,
   type ProgressRecord,
   type RecordResult,
@@ -30,11 +25,22 @@ import {
   toTaskProgress,
   type WorkerRecord,
 } from '@reeve/tasks';
-import { OnceStore } from '../keys/once-store.ts';
+import { markOnceAncestors } from '../keys/once-store.ts';
 import { markSuperseded } from '../keys/superseded-tasks.ts';
 import { writeMulti, writeOne } from '../multi-write.ts';
-import { readOutlines } from '../reads/read-pages.ts';
-import { existAll, readAll, toCarriedResults, toRecordResult, toSpecResult } from '../reads/read-records.ts';
+import { dropEnded } from '../primary/batch-store.ts';
+import { readSpecOutlines } from '../reads/read-pages.ts';
+import {
+  findRecord,
+  listSmall,
+  type Results,
+  readAll,
+  readRecords,
+  requireReadable,
+  toCarriedResults,
+  toRecordResult,
+  toSpecResult,
+} from '../reads/read-records.ts';
 import { type EventOffers, EventStore } from '../tasks/event-store.ts';
 import { runNumber } from '../tasks/run-guard.ts';
 import { SensitiveStore } from '../tasks/sensitive-store.ts';
@@ -101,6 +107,14 @@ export type CompletionResult = 'written' | 'taken';
 
 /** A larger will omits its handlers, to stay within the coordinator's limit. */
 const WILL_BYTES_MAX = 60_000;
+const WITHOUT_LISTS = {
+  handlers: [],
+  onceHandlers: [],
+  declared: {},
+  pinnedHandlers: [],
+  awaitingStore: [],
+  awaitingBlob: [],
+};
 
 /** One worker's reads and writes. A workerId belongs to one session; a new session takes a new id. */
 export class WorkerStore {
@@ -156,7 +170,7 @@ export class WorkerStore {
 
   /** Records that a retry of this task or of an ancestor may repeat an at-most-once child. Idempotent. */
   markOnceAncestors(parent: TaskId): Promise<void> {
-    return new OnceStore(this.#client, this.#layout).markAncestors(parent, 'submit');
+    return markOnceAncestors({ client: this.#client, layout: this.#layout }, { parent, occasion: 'submit' });
   }
 
   /**
@@ -210,18 +224,7 @@ export class WorkerStore {
     const will: WorkerRecord =
       record.phase === 'draining' ? record : { ...record, phase: 'draining', isDisconnected: true };
     const whole = encodeWorker(will);
-    const data =
-      whole.length <= WILL_BYTES_MAX
-        ? whole
-        : encodeWorker({
-            ...will,
-            handlers: [],
-            onceHandlers: [],
-            declared: {},
-            pinnedHandlers: [],
-            awaitingStore: [],
-            awaitingBlob: [],
-          });
+    const data = whole.length <= WILL_BYTES_MAX ? whole : encodeWorker({ ...will, ...WITHOUT_LISTS });
     if (data.length > WILL_BYTES_MAX || this.#lastWill?.equals(data)) return;
     this.#lastWill = data;
     try {
@@ -246,11 +249,8 @@ export class WorkerStore {
   /** Lists this worker's assignments and batches. A batch may have no unfinished tasks left. */
   async assignedNames(options?: RequestOptions): Promise<AssignedNames> {
     const folders = [this.assignmentsPath, this.batchesPath];
-    const parts = folders.map((path) => ({ op: 'getChildren', path }) as const);
-    const [taskIds, batches] = (await this.#client.multiRead(parts, options)).map((result) =>
-      'children' in result ? result.children : [],
-    );
-    return { taskIds: (taskIds ?? []) as readonly TaskId[], batches: batches ?? [] };
+    const [taskIds = [], batches = []] = await listSmall(this.#client, folders, options);
+    return { taskIds: taskIds as readonly TaskId[], batches };
   }
 
   /** Reads the tasks of a batch with their specs. Returns none if the batch is gone. */
@@ -259,12 +259,10 @@ export class WorkerStore {
       options?.content === undefined
         ? await readAll(this.#client, [this.#layout.batch(this.workerId, batch)], options)
         : [{ ok: true as const, ...options.content }];
-    const found = toRecordResult('batch', result, decodeBatch);
-    if (found.kind === 'unreadable') throw found.error;
-    if (found.kind === 'missing') return [];
+    const found = requireReadable('batch', result);
+    if (found === undefined) return [];
     const { taskIds } = found.value;
-    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    const specs = await readAll(this.#client, paths, options);
+    const specs = await readAll(this.#client, taskIds.map(this.#layout.task), options);
     const assignment = { ...found, value: toBatchAssignment(found.value) };
     const tasks = taskIds.map((taskId, at) => ({ taskId, assignment, spec: toSpecResult(specs[at]), batch }));
     return this.#withEarlierRuns(tasks, options);
@@ -276,7 +274,7 @@ export class WorkerStore {
     const results = await readAll(this.#client, paths, options);
     const tasks = taskIds.map((taskId, i) => ({
       taskId,
-      assignment: toRecordResult('assignment', results[2 * i], decodeAssignment),
+      assignment: toRecordResult('assignment', results[2 * i]),
       spec: toSpecResult(results[2 * i + 1]),
     }));
     const marked = await this.#markFinishedInBatch(tasks, options);
@@ -300,11 +298,8 @@ export class WorkerStore {
   ): Promise<readonly AssignedTask[]> {
     const given = tasks.filter(({ assignment }) => assignment.kind === 'found' && assignment.value.batch !== undefined);
     if (given.length === 0) return tasks;
-    const paths = given.flatMap(({ taskId }) => [this.#layout.status(taskId), this.#layout.retry(taskId)]);
-    const exists = await existAll(this.#client, paths, options);
-    const ended = new Set(
-      given.filter(({ spec }, at) => spec.kind === 'missing' || exists[2 * at] === true || exists[2 * at + 1] === true),
-    );
+    const open = new Set(await dropEnded({ client: this.#client, layout: this.#layout }, given, options));
+    const ended = new Set(given.filter((task) => task.spec.kind === 'missing' || !open.has(task)));
     return tasks.map((task) => (ended.has(task) ? { ...task, attempt: 'over' } : task));
   }
 
@@ -365,40 +360,32 @@ export class WorkerStore {
     options?: RequestOptions,
   ): Promise<'saved' | 'taken'> {
     const { taskId, batch, isActive } = task;
-    const layout = this.#layout;
-    const owner = batch === undefined ? layout.assignment(this.workerId, taskId) : layout.batch(this.workerId, batch);
-    const write = { path: layout.checkpoint(taskId), data: encodeCheckpoint(record) };
-    const toParts = (op: 'setData' | 'create'): TransactionPart[] => [
-      { op: 'check', path: owner },
-      { op, ...write },
-    ];
-    // A concurrent save may create the checkpoint between the first two tries.
-    for (const op of ['setData', 'create', 'setData'] as const) {
-      if (!isActive()) return 'taken';
-      const refusal = await writeOne(this.#client, toParts(op), options);
-      if (refusal === undefined) return 'saved';
-      if (refusal.part === 0) break;
+    const write = { path: this.#layout.checkpoint(taskId), data: encodeRecord('checkpoint', record) };
+    for (const path of listAssignmentPaths(this.#layout, taskId, { workerId: this.workerId, batch })) {
+      const check = { op: 'check', path } as const;
+      // A concurrent save may create the checkpoint between the first two tries.
+      for (const op of ['setData', 'create', 'setData'] as const) {
+        if (!isActive()) return 'taken';
+        const refusal = await writeOne(this.#client, [check, { op, ...write }], options);
+        if (refusal === undefined) return 'saved';
+        if (refusal.part === 0) break;
+      }
     }
-    // The primary may have replaced the batch with single assignments.
-    return batch === undefined ? 'taken' : this.save({ taskId, isActive }, record, options);
+    return 'taken';
   }
 
   /** Publishes the progress of this worker's tasks in an ephemeral znode. */
   async tellProgress(record: ProgressRecord, options?: RequestOptions): Promise<void> {
-    const write = { path: this.#layout.progressOf(this.workerId), data: encodeProgress(record) };
+    const write = { path: this.#layout.progressOf(this.workerId), data: encodeRecord('progress', record) };
     const refusal = await writeOne(this.#client, [{ op: 'setData', ...write }], options);
     if (refusal === undefined) return;
     await writeOne(this.#client, [{ op: 'create', mode: 'ephemeral', ...write }], options);
   }
 
   /** Reads only the assignments, for example to see `cancel` after a `data_changed` event. */
-  async readAssignments(
-    taskIds: readonly TaskId[],
-    options?: RequestOptions,
-  ): Promise<readonly RecordResult<Assignment>[]> {
+  readAssignments(taskIds: readonly TaskId[], options?: RequestOptions): Results<Assignment> {
     const paths = taskIds.map((taskId) => this.#layout.assignment(this.workerId, taskId));
-    const results = await readAll(this.#client, paths, options);
-    return results.map((result) => toRecordResult('assignment', result, decodeAssignment));
+    return readRecords(this.#client, { name: 'assignment', paths }, options);
   }
 
   /**
@@ -417,14 +404,12 @@ export class WorkerStore {
   /** Whether each attempt still awaits its completion. Only this worker completes it, so the answer stays true. */
   async areOpen(attempts: readonly AttemptIdentity[], options?: RequestOptions): Promise<readonly boolean[]> {
     const single = attempts.filter(({ batch }) => batch === undefined);
+    const singleIds = single.map(({ taskId }) => taskId);
     const batched = attempts.filter(({ batch }) => batch !== undefined);
     // The server answers the reads after the sync, so they see a write whose reply was lost.
     const [, assignments, openInBatches] = await Promise.all([
       this.#client.sync(this.#layout.root, options),
-      this.readAssignments(
-        single.map(({ taskId }) => taskId),
-        options,
-      ),
+      this.readAssignments(singleIds, options),
       this.#findOpenInBatches(batched, options),
     ]);
     const open = new Set(openInBatches);
@@ -440,18 +425,13 @@ export class WorkerStore {
     attempts: readonly AttemptIdentity[],
     options?: RequestOptions,
   ): Promise<readonly AttemptIdentity[]> {
-    const layout = this.#layout;
-    const outcomes = attempts.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]);
-    const exists = await existAll(this.#client, outcomes, options);
-    const unfinished = attempts.filter((_, at) => exists[2 * at] !== true && exists[2 * at + 1] !== true);
-    const specs = await readOutlines(
-      this.#client,
-      unfinished.map(({ taskId }) => layout.task(taskId)),
-      options,
-    );
+    const target = { client: this.#client, layout: this.#layout };
+    const unfinished = await dropEnded(target, attempts, options);
+    const taskIds = unfinished.map(({ taskId }) => taskId);
+    const specs = await readSpecOutlines(target, taskIds, options);
     return unfinished.filter(({ fence, run }, at) => {
-      const spec = toSpecResult(specs[at]);
-      if (spec.kind !== 'found') return spec.kind === 'unreadable';
+      const spec = specs[at];
+      if (spec?.kind !== 'found') return spec?.kind === 'unreadable';
       return spec.czxid < fence && runNumber(spec.version, spec.value) === run;
     });
   }
@@ -459,19 +439,14 @@ export class WorkerStore {
   #toResult(completion: Completion, refusal: Refusal | undefined): CompletionResult {
     if (refusal === undefined) return 'written';
     if (provesGone(completion, refusal)) return 'taken';
-    throw new CompletionError(
-      { code: 'ending_refused', taskId: completion.taskId, reason: refusal.code },
-      this.#layout,
-    );
+    const { taskId } = completion;
+    throw new CompletionError({ code: 'ending_refused', taskId, reason: refusal.code }, this.#layout);
   }
 
   /** Returns assignments that never started, so that their tasks wait again. Idempotent. */
   async handBack(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
-    await writeMulti(
-      this.#client,
-      { items: taskIds, toParts: (id) => [{ op: 'delete', path: this.#layout.assignment(this.workerId, id) }] },
-      options,
-    );
+    const items = taskIds.map((taskId) => this.#layout.assignment(this.workerId, taskId));
+    await writeMulti(this.#client, { items, toParts: (path) => [{ op: 'delete', path }] }, options);
   }
 }
 
@@ -483,8 +458,8 @@ function withLeftovers(
   task: AssignedTask,
   [retried, cancel, saved, streams, steps]: readonly ReadResult[],
 ): AssignedTask {
-  const record = findValue(toRecordResult('retry', retried, decodeRetry));
-  const checkpoint = saved && toRecordResult('checkpoint', saved, decodeCheckpoint);
+  const record = findRecord('retry', retried);
+  const checkpoint = saved && toRecordResult('checkpoint', saved);
   const cancellation = toCancellation(cancel);
   const resumed = toResumed(record);
   return {

@@ -74,19 +74,8 @@ const entrySchema = z.object({
 
 /** Builds an entry of a bounded size. */
 export function toAuditEntry(event: AuditEvent, place: Pick<AuditEntry, 'id' | 'firstAt' | 'lastAt'>): AuditEntry {
-  const {
-    by,
-    unverified,
-    address,
-    action,
-    object,
-    taskIds,
-    outcome = 'ok',
-    reason,
-    call,
-    about = {},
-    times = 1,
-  } = event;
+  const { by, unverified, address, action, object, taskIds, reason, call } = event;
+  const { outcome = 'ok', about = {}, times = 1 } = event;
   return {
     ...place,
     category: categorize({ ...event, outcome }),

@@ -90,7 +90,7 @@ export function planAppend(before: AuditIndex, entries: readonly AuditEntry[]): 
     last.bytes += line.length;
     last.from = Math.min(last.from, entry.firstAt);
     last.to = Math.max(last.to, entry.lastAt);
-    if (lines.get(last.name)?.push(line) === undefined) lines.set(last.name, [line]);
+    lines.getOrInsert(last.name, []).push(line);
   }
   return { index, appended: new Map([...lines].map(([name, some]) => [name, Buffer.concat(some)])) };
 }

@@ -1,24 +1,19 @@
+import { RootedPaths } from '../records/rooted-paths.ts';
+
 /** Only operators may write to the first two, so the path of an entry proves how far it can be trusted. */
 export const AUDIT_INBOXES = ['important', 'routine', 'claimed'] as const;
 
 export type AuditInbox = (typeof AUDIT_INBOXES)[number];
 
 /** The znodes of a namespace's audit log. */
-export class AuditLayout {
-  readonly folder: string;
+export class AuditLayout extends RootedPaths {
+  readonly folder = `${this.root}/audit-log`;
   /** Holds the `AuditIndex`. Its children are the pages. */
-  readonly pages: string;
+  readonly pages = `${this.folder}/pages`;
   /** Holds history's `AuditCursor`. */
-  readonly archived: string;
+  readonly archived = `${this.folder}/archived`;
   /** Holds a mark for each console that may have entries in memory. */
-  readonly consoles: string;
-
-  constructor(root: string) {
-    this.folder = `${root}/audit-log`;
-    this.pages = `${this.folder}/pages`;
-    this.archived = `${this.folder}/archived`;
-    this.consoles = `${this.folder}/consoles`;
-  }
+  readonly consoles = `${this.folder}/consoles`;
 
   /** Parents first. */
   get folders(): readonly string[] {

@@ -40,7 +40,7 @@ export function toBackupsPath(root: string): string {
   return `${root}/backups`;
 }
 
-function buildSchema(): z.ZodType<BackupRecord> {
+const schema = z.lazy((): z.ZodType<BackupRecord> => {
   const [text, number] = [z.string(), z.number()];
   const time = number.min(0).max(8e15);
   const failure = z.object({ host: text, at: time, message: text });
@@ -50,9 +50,7 @@ function buildSchema(): z.ZodType<BackupRecord> {
     schedule: z.object({ everyMs: number, since: time }).optional(),
     failing: z.array(failure).optional(),
   });
-}
-
-let schema: z.ZodType<BackupRecord> | undefined;
+});
 
 export function encodeBackupRecord(record: BackupRecord): Buffer {
   return Buffer.from(JSON.stringify({ v: 1, ...record }));
@@ -60,7 +58,6 @@ export function encodeBackupRecord(record: BackupRecord): Buffer {
 
 /** An empty or invalid record says nothing. */
 export function decodeBackupRecord(data: Buffer | null | undefined): BackupRecord {
-  schema ??= buildSchema();
   return schema.safeParse(tryParseJson(data ?? null)).data ?? {};
 }
 

@@ -1,45 +1,32 @@
 import { PROTOCOL, tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import { isNamespaceName } from '../names/namespace-name.ts';
+import { RootedPaths } from '../records/rooted-paths.ts';
 import { isTaskId, type TaskId } from '../records/task-id.ts';
 
 /** The znodes of task history. Each namespace has its own, so that its roles apply. */
-export class HistoryLayout {
-  readonly folder: string;
+export class HistoryLayout extends RootedPaths {
+  readonly folder = `${this.root}/history`;
   /** Holds an ephemeral `HistoryServerRecord` per history process. */
-  readonly servers: string;
+  readonly servers = `${this.folder}/servers`;
   /** Exists once two history processes have run together. */
-  readonly standby: string;
+  readonly standby = `${this.folder}/standby`;
   /** The bearer token for queries about this namespace, as text. */
-  readonly token: string;
+  readonly token = `${this.folder}/token`;
   /** The second token that queries of the audit log need. Producers and workers cannot read it. */
-  readonly auditToken: string;
+  readonly auditToken = `${this.folder}/audit-token`;
   /** A `HistoryCursor`. While it exists, the primary retains tasks that are not archived. */
-  readonly cursor: string;
+  readonly cursor = `${this.folder}/cursor`;
   /** Bounds the times of the task ids that retention has deleted. The primary writes it. */
-  readonly horizon: string;
+  readonly horizon = `${this.folder}/horizon`;
   /** The latest `HistoryGap` records. */
-  readonly gaps: string;
+  readonly gaps = `${this.folder}/gaps`;
   /** Holds sequential `HistoryErasure` requests. The archiver deletes each one after erasing its rows. */
-  readonly erasures: string;
+  readonly erasures = `${this.folder}/erasures`;
   /** Holds the latest completed erasures, for a database that loses them. It outlives `folder`. */
-  readonly erased: string;
+  readonly erased = `${this.root}/history-erased`;
   /** The election of the archiver. Used only at the cluster root. */
-  readonly archivers: string;
-
-  constructor(root: string) {
-    this.folder = `${root}/history`;
-    this.servers = `${this.folder}/servers`;
-    this.standby = `${this.folder}/standby`;
-    this.token = `${this.folder}/token`;
-    this.auditToken = `${this.folder}/audit-token`;
-    this.cursor = `${this.folder}/cursor`;
-    this.horizon = `${this.folder}/horizon`;
-    this.gaps = `${this.folder}/gaps`;
-    this.erasures = `${this.folder}/erasures`;
-    this.erased = `${root}/history-erased`;
-    this.archivers = `${this.folder}/archivers`;
-  }
+  readonly archivers = `${this.folder}/archivers`;
 }
 
 /** The registration of a history process. */

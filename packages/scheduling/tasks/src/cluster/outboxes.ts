@@ -58,13 +58,14 @@ export interface OutboxProblem {
 /** The znodes of one outbox. */
 export function toOutboxPaths(layout: Layout, name: string) {
   const record = `${layout.outboxes}/${name}`;
-  const [lease, report, failure, receipts] = [
-    `${record}/relay`,
-    `${record}/report`,
-    `${record}/failure`,
-    `${record}/receipts`,
-  ];
-  return { record, lease, report, failure, receipts };
+  const toPath = (child: string) => `${record}/${child}`;
+  return {
+    record,
+    lease: toPath('relay'),
+    report: toPath('report'),
+    failure: toPath('failure'),
+    receipts: toPath('receipts'),
+  };
 }
 
 function buildSchemas() {
@@ -120,11 +121,8 @@ export function listOutboxProblems(state: OutboxState, now: number): readonly Ou
 function findRelayProblem({ name, relay, failure }: OutboxState, now: number): OutboxProblem | undefined {
   if (failure !== undefined && (relay !== undefined || now - failure.at < FAILURE_CURRENT_MS)) {
     const message = `The relay ${failure.relay} of outbox ${name} is failing: ${failure.message}`;
-    return {
-      code: 'outbox_failing',
-      message,
-      advice: 'Fix the cause. The relay retries by itself, and no row is lost.',
-    };
+    const advice = 'Fix the cause. The relay retries by itself, and no row is lost.';
+    return { code: 'outbox_failing', message, advice };
   }
   if (relay !== undefined) return undefined;
   const advice = `Start one with "reeve outbox run ${name}". If the outbox is no longer used, run "reeve outbox forget ${name}".`;
@@ -146,11 +144,8 @@ function findInvalidProblem({ name, report }: OutboxState): OutboxProblem | unde
   if (report === undefined || report.invalid === 0) return undefined;
   const first = report.invalidError === undefined ? '' : `. First error: ${report.invalidError}`;
   const advice = 'List them with "reeve outbox list", and then use "reeve outbox retry" or "reeve outbox discard".';
-  return {
-    code: 'outbox_invalid_rows',
-    message: `Outbox ${name} has ${countRows(report.invalid, 'invalid')}${first}`,
-    advice,
-  };
+  const message = `Outbox ${name} has ${countRows(report.invalid, 'invalid')}${first}`;
+  return { code: 'outbox_invalid_rows', message, advice };
 }
 
 function countRows(count: number, kind: string): string {

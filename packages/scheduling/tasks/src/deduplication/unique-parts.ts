@@ -1,7 +1,7 @@
 import { invariant } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import { hasDeadline } from '../lifecycle/deadlines.ts';
-import { encodeCancellation, encodeStatus, encodeUnique } from '../records/codec.ts';
+import { encodeRecord, encodeStatus, encodeUnique } from '../records/codec.ts';
 import type { Layout } from '../records/layout.ts';
 import type { TaskId, TaskSpec, TaskStatus } from '../records/task.ts';
 import { isDebounced } from './debounce.ts';
@@ -67,7 +67,7 @@ function endPart(layout: Layout, { taskId, spec, ends }: Omit<Claim, 'found'>, h
   // Ask the primary to cancel the replaced task. The claim deletes its marker, so it cannot be assigned before the
   // primary has seen this request, and then only to clean up.
   const request = { replacedBy: taskId, source: 'replacement', reason: describeReplacement(taskId) };
-  return { op: 'create', path: layout.cancel(replaced), data: encodeCancellation(request) };
+  return { op: 'create', path: layout.cancel(replaced), data: encodeRecord('cancellation', request) };
 }
 
 /** Whether the claim cancels a waiting holder and takes its place. */

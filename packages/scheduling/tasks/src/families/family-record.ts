@@ -57,12 +57,12 @@ export class FamilyRecord {
     this.#entries.push(entry);
     this.#hasEarlierRuns ||= entry.run < this.run;
     if (entry.kind === 'child') {
-      if (!this.#byKey.has(entry.key)) append(this.#keysByStep, entry.key.replace(/\[.*/s, ''), entry.key);
-      append(this.#byKey, entry.key, entry);
-      append(this.#byTask, entry.taskId, entry);
+      if (!this.#byKey.has(entry.key)) this.#keysByStep.getOrInsert(entry.key.replace(/\[.*/s, ''), []).push(entry.key);
+      this.#byKey.getOrInsert(entry.key, []).push(entry);
+      this.#byTask.getOrInsert(entry.taskId, []).push(entry);
     } else if (entry.kind === 'rewind') this.#rewoundIn = entry.run;
     else if (entry.kind === 'due') this.#due.set(entry.taskId, entry);
-    else if (entry.kind !== 'halt') append(this.#byStep, `${entry.kind} ${entry.step}`, entry);
+    else if (entry.kind !== 'halt') this.#byStep.getOrInsert(`${entry.kind} ${entry.step}`, []).push(entry);
     else if (entry.run === this.run) this.#halt = entry;
   }
 
@@ -117,8 +117,4 @@ function dropRewound(entries: readonly FamilyEntry[]): readonly FamilyEntry[] {
     kept.push(entry);
   }
   return kept;
-}
-
-function append<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
-  if (lists.get(key)?.push(value) === undefined) lists.set(key, [value]);
 }

@@ -37,18 +37,16 @@ export function historyWith(
   now: number,
 ): readonly PastAttempt[] {
   const { assignment, workerId, host, release, startedAt, history = [] } = ended;
-  const last: PastAttempt = {
-    attempt: assignment.attempt,
-    workerId,
-    ...(host !== undefined && { host }),
-    ...(release !== undefined && { release }),
-    ...(startedAt !== undefined && { startedAt }),
-    endedAt: now,
-    code,
-    message: abbreviate(message),
-    ...(exitCode !== undefined && { exitCode }),
-  };
-  return [...history, last].slice(-HISTORY_MAX);
+  const attempt = { attempt: assignment.attempt, workerId, host, release, startedAt };
+  return append(history, { ...attempt, endedAt: now, code, message: abbreviate(message), exitCode });
+}
+
+type Fields = { readonly [Name in keyof PastAttempt]: PastAttempt[Name] | undefined };
+
+/** Leaves out the fields that are undefined, and the oldest attempts. */
+function append(history: readonly PastAttempt[], fields: Fields): readonly PastAttempt[] {
+  const last: object = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+  return [...history, last as PastAttempt].slice(-HISTORY_MAX);
 }
 
 function abbreviate(message: string): string {
@@ -64,18 +62,9 @@ export function pastAttempts({ status, retry }: PastRecords): readonly PastAttem
   // A stored status may have left the history in the retry record.
   const history = status.history ?? retry?.history ?? [];
   if (workerId === undefined) return history;
-  const last: PastAttempt = {
-    attempt: attempts,
-    workerId,
-    ...(host !== undefined && { host }),
-    ...(release !== undefined && { release }),
-    ...(startedAt !== undefined && { startedAt }),
-    endedAt: finishedAt,
-    code: error?.code ?? status.outcome,
-    ...(error && { message: abbreviate(error.message) }),
-    ...(error?.exitCode !== undefined && { exitCode: error.exitCode }),
-  };
-  return [...history, last].slice(-HISTORY_MAX);
+  const attempt = { attempt: attempts, workerId, host, release, startedAt, endedAt: finishedAt };
+  const { code = status.outcome, exitCode } = error ?? {};
+  return append(history, { ...attempt, code, message: error && abbreviate(error.message), exitCode });
 }
 
 interface PastRecords {

@@ -1,4 +1,5 @@
 /* The settings and the stored state of circuit breakers (ADR 115). */
+import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import type { Layout } from '../records/layout.ts';
 import { isTaskId, type TaskId } from '../records/task-id.ts';
@@ -86,9 +87,6 @@ export function encodeOpenRecord(record: OpenRecord): Buffer {
 
 /** A damaged record stands for an open circuit whose probe is due. */
 export function decodeOpenRecord(data: Buffer | null, ctime: number): OpenRecord {
-  try {
-    return openRecord.parse(JSON.parse(String(data))) as OpenRecord;
-  } catch {
-    return { since: ctime, probeAt: ctime, failedProbes: 0 };
-  }
+  const record = openRecord.safeParse(tryParseJson(data)).data as OpenRecord | undefined;
+  return record ?? { since: ctime, probeAt: ctime, failedProbes: 0 };
 }

@@ -1,3 +1,4 @@
+import { tryParseJson } from '@reeve/base';
 import * as z from 'zod';
 import { decodeConfigName, encodeConfigName } from '../names/config-name.ts';
 import { isQueueName } from '../names/queue-name.ts';
@@ -130,11 +131,7 @@ export function encodeThrottle({ used, rate }: Omit<RateUsage, 'at'>): Buffer {
 
 /** Decodes the usage of a bucket. Returns undefined if the record is damaged. */
 export function decodeThrottle(data: Buffer | null, mtime: number): RateUsage | undefined {
-  try {
-    const record: { readonly used?: unknown } = JSON.parse(String(data));
-    const rate = toRate(record);
-    return rate && typeof record.used === 'number' ? { used: record.used, at: mtime, rate } : undefined;
-  } catch {
-    return undefined;
-  }
+  const record: { readonly used?: unknown } = Object(tryParseJson(data));
+  const rate = toRate(record);
+  return rate && typeof record.used === 'number' ? { used: record.used, at: mtime, rate } : undefined;
 }

@@ -6,28 +6,16 @@ import type { DefaultsChange } from '../lifecycle/declared-options.ts';
 import { isWorkflow } from '../lifecycle/workflow-handler.ts';
 import { isQueueName } from '../names/queue-name.ts';
 import { findEntryBlob, withInput } from './blobs.ts';
-import type { EventRecord } from './events.ts';
 import { toRecordLines, VALUE_PATHS } from './record-lines.ts';
 import { optionalSpecFields, schemas } from './schemas.ts';
 import {
   type Assignment,
-  type BatchRecord,
   type BlobReference,
-  type CancellationRequest,
-  type CheckpointRecord,
-  type Fullness,
-  type JournalEntry,
-  type JournalRecord,
-  type NamespaceRecord,
-  type PermitRecord,
   PRIORITY_MAX,
   type PrimaryRecord,
-  type ProgressRecord,
   type RecordName,
   type Records,
   type RetryPolicy,
-  type RetryRecord,
-  type SignalRecord,
   SPEC_DEFAULTS,
   type TaskSpec,
   type TaskStatus,
@@ -210,7 +198,9 @@ function dropInput(work: Work): Work {
 
 /** Returns the first problem that a reader would find in a spec, or `undefined` if it is valid. */
 export function validateSpec(spec: TaskSpec): string | undefined {
-  return plainSpec(spec as TaskSpec & Raw, {}) === undefined ? findIssue('spec', spec) : undefined;
+  if (plainSpec(spec as TaskSpec & Raw, {}) !== undefined) return undefined;
+  const { error } = schemas.spec.safeParse(spec);
+  return error && formatIssue(error);
 }
 
 /** Encodes an assignment. Embedding the task's znode saves the worker a read. Its data is copied, so it must be a valid spec. */
@@ -255,14 +245,6 @@ function toAssignment(raw: Raw): Assignment {
   return plainAssignment(raw) ?? validate('assignment', raw);
 }
 
-export function encodeBatch(record: BatchRecord): Buffer {
-  return encode(record);
-}
-
-export function decodeBatch(data: Uint8Array | null): BatchRecord {
-  return validate('batch', open('batch', data));
-}
-
 export function encodeStatus(status: TaskStatus): Buffer {
   return toRecordLines(withVersion(status, status.resultBlob), VALUE_PATHS.status);
 }
@@ -271,26 +253,10 @@ export function decodeStatus(data: Uint8Array | null): TaskStatus {
   return validate('status', open('status', data));
 }
 
-export function encodeRetry(record: RetryRecord): Buffer {
-  return encode(record);
-}
-
 /** Removes the backoff from an encoded retry record, preserving fields from later releases. */
 export function dueRetry(data: Uint8Array | null): Buffer {
   const { v: _, ...raw } = open('retry', data);
   return encode({ ...raw, notBefore: 0 });
-}
-
-export function decodeRetry(data: Uint8Array | null): RetryRecord {
-  return validate('retry', open('retry', data));
-}
-
-export function encodePermit(record: PermitRecord): Buffer {
-  return encode(record);
-}
-
-export function decodePermit(data: Uint8Array | null): PermitRecord {
-  return validate('permit', open('permit', data));
 }
 
 export function encodeWorker(record: WorkerRecord): Buffer {
@@ -312,14 +278,6 @@ export function decodeUnique(data: Uint8Array | null): UniqueRecord {
   return validate('unique', raw);
 }
 
-export function encodeEvent(record: EventRecord): Buffer {
-  return encode(record);
-}
-
-export function decodeEvent(data: Uint8Array | null): EventRecord {
-  return validate('event', open('event', data));
-}
-
 export function encodePrimary(record: PrimaryRecord): Buffer {
   return toBytes({ v: PROTOCOL, ...record });
 }
@@ -328,68 +286,30 @@ export function decodePrimary(data: Uint8Array | null): PrimaryRecord {
   return validate('primary', openProcess('primary', data));
 }
 
-export function encodeNamespace(record: NamespaceRecord): Buffer {
-  return encode(record);
+/** The records that have no encoder of their own. */
+type PlainName = Exclude<RecordName, 'spec' | 'assignment' | 'status' | 'worker' | 'primary' | 'unique'>;
+
+const BLOB_FINDERS: { readonly [Name in PlainName]?: (record: Records[Name]) => BlobReference | undefined } = {
+  checkpoint: ({ stateBlob }) => stateBlob,
+  step: findEntryBlob,
+  signal: ({ payloadBlob }) => payloadBlob,
+};
+
+export function encodeRecord<Name extends PlainName>(name: Name, record: Records[Name]): Buffer {
+  return encode(record, BLOB_FINDERS[name]?.(record));
 }
 
-export function decodeNamespace(data: Uint8Array | null): NamespaceRecord {
-  return validate('namespace', open('namespace', data));
-}
+const DECODERS: { readonly [Name in RecordName]?: (data: Uint8Array | null) => Records[Name] } = {
+  spec: decodeSpec,
+  assignment: decodeAssignment,
+  worker: decodeWorker,
+  primary: decodePrimary,
+  unique: decodeUnique,
+};
 
-export function encodeFullness(record: Fullness): Buffer {
-  return encode(record);
-}
-
-export function decodeFullness(data: Uint8Array | null): Fullness {
-  return validate('fullness', open('fullness', data));
-}
-
-export function encodeCheckpoint(record: CheckpointRecord): Buffer {
-  return encode(record, record.stateBlob);
-}
-
-export function decodeCheckpoint(data: Uint8Array | null): CheckpointRecord {
-  return validate('checkpoint', open('checkpoint', data));
-}
-
-export function encodeJournal(record: JournalRecord): Buffer {
-  return encode(record);
-}
-
-export function decodeJournal(data: Uint8Array | null): JournalRecord {
-  return validate('journal', open('journal', data));
-}
-
-export function encodeStep(record: JournalEntry): Buffer {
-  return encode(record, findEntryBlob(record));
-}
-
-export function decodeStep(data: Uint8Array | null): JournalEntry {
-  return validate('step', open('step', data));
-}
-
-export function encodeSignal(record: SignalRecord): Buffer {
-  return encode(record, record.payloadBlob);
-}
-
-export function decodeSignal(data: Uint8Array | null): SignalRecord {
-  return validate('signal', open('signal', data));
-}
-
-export function encodeCancellation(record: CancellationRequest): Buffer {
-  return encode(record);
-}
-
-export function decodeCancellation(data: Uint8Array | null): CancellationRequest {
-  return validate('cancellation', open('cancellation', data));
-}
-
-export function encodeProgress(record: ProgressRecord): Buffer {
-  return encode(record);
-}
-
-export function decodeProgress(data: Uint8Array | null): ProgressRecord {
-  return validate('progress', open('progress', data));
+/** Decodes a record of any kind. */
+export function decodeRecord<Name extends RecordName>(name: Name, data: Uint8Array | null): Records[Name] {
+  return DECODERS[name]?.(data) ?? validate(name, open(name, data));
 }
 
 function encode(record: object, blob?: BlobReference): Buffer {
@@ -409,7 +329,6 @@ type Raw = Record<string, unknown>;
 
 /** Parses a record and checks its version. */
 function open(record: RecordName, data: Uint8Array | null): Raw {
-  if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it has no data' });
   const raw = parse(record, data);
   const version = raw.v;
   const versionMax = VERSIONS_MAX[record] ?? PAYLOAD_VERSION;
@@ -420,54 +339,45 @@ function open(record: RecordName, data: Uint8Array | null): Raw {
       issue: `it has version ${version}, and this release supports ${versionMax}`,
     });
   }
-  if (!isCount(version) || version === 0) {
-    throw new RecordError({ code: 'record_invalid', record, issue: `its version is ${JSON.stringify(version)}` });
-  }
+  if (!isCount(version) || version === 0) throw invalid(record, `its version is ${JSON.stringify(version)}`);
   return raw;
 }
 
 /** The version of a process's record is its protocol number. */
 function openProcess(record: 'worker' | 'primary', data: Uint8Array | null): Raw {
-  if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it has no data' });
   const raw = parse(record, data);
   if (raw.v === PROTOCOL) return raw;
   throw new RecordError({ code: 'protocol_mismatch', record, issue: describeOtherProtocol(raw.v) });
 }
 
-function parse(record: RecordName, data: Uint8Array): Raw {
+function parse(record: RecordName, data: Uint8Array | null): Raw {
+  if (data === null) throw invalid(record, 'it has no data');
   const text = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('utf8');
-  if (isNestedDeeper(text, LEVELS_READ_MAX)) {
-    throw new RecordError({ code: 'record_invalid', record, issue: `it has more than ${LEVELS_READ_MAX} levels` });
-  }
+  if (isNestedDeeper(text, LEVELS_READ_MAX)) throw invalid(record, `it has more than ${LEVELS_READ_MAX} levels`);
   try {
     const raw: unknown = JSON.parse(text);
-    if (typeof raw === 'object' && raw !== null && !Array.isArray(raw)) return raw as Raw;
+    if (isRecord(raw)) return raw;
   } catch (error) {
-    throw new RecordError({ code: 'record_invalid', record, issue: `it is not JSON (${jsonProblem(error)})` });
+    throw invalid(record, `it is not JSON (${jsonProblem(error)})`);
   }
-  throw new RecordError({ code: 'record_invalid', record, issue: 'it is not a JSON object' });
+  throw invalid(record, 'it is not a JSON object');
+}
+
+function invalid(record: RecordName, issue: string): RecordError {
+  return new RecordError({ code: 'record_invalid', record, issue });
 }
 
 function validate<K extends RecordName>(record: K, raw: object): Records[K] {
   const parsed = compiled(schemas[record]).safeParse(raw);
   if (parsed.success) return parsed.data;
-  throw new RecordError({ code: 'record_invalid', record, issue: formatIssue(parsed.error) });
+  throw invalid(record, formatIssue(parsed.error));
 }
 
 const compiledSchemas = new Map<ZodType, ZodType>();
 
 /** Compiles a schema on its first use. A compiled schema accepts valid records several times faster. */
 function compiled<T>(schema: ZodType<T>): ZodType<T> {
-  const known = compiledSchemas.get(schema);
-  if (known !== undefined) return known as ZodType<T>;
-  const created = compile(schema);
-  compiledSchemas.set(schema, created);
-  return created;
-}
-
-function findIssue(record: RecordName, raw: object): string | undefined {
-  const { error } = schemas[record].safeParse(raw);
-  return error === undefined ? undefined : formatIssue(error);
+  return compiledSchemas.getOrInsertComputed(schema, compile) as ZodType<T>;
 }
 
 function formatIssue({ issues: [first] }: ZodError): string {
@@ -553,8 +463,7 @@ function plainAssignment(raw: Raw): Assignment | undefined {
 }
 
 function isTexts(value: unknown): value is Readonly<Record<string, string>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  return Object.values(value).every((text) => typeof text === 'string');
+  return isRecord(value) && Object.values(value).every((text) => typeof text === 'string');
 }
 
 function isPriority(value: unknown): value is number {

@@ -1,5 +1,6 @@
 import { AuditLayout } from '../cluster/audit-layout.ts';
 import { SIGNAL_AUDIT_INBOXES, type SignalAuditInbox } from '../durable/signal-audit.ts';
+import { RootedPaths } from './rooted-paths.ts';
 import type { TaskId } from './task.ts';
 
 /** Tasks, statuses and retries are spread over this many buckets, so that no child list nears the 1 MB packet limit. */
@@ -51,157 +52,97 @@ const KIND_BY_FOLDER: ReadonlyMap<string, 'task' | 'status' | 'retry' | 'cancel'
   ['checkpoints', 'checkpoint'],
 ]);
 
-/** The znode paths of all records below one root. */
-export class Layout {
-  /** Has no trailing slash. The empty string is the top of the tree. */
-  readonly root: string;
-  readonly masters: string;
-  readonly primary: string;
-  readonly workers: string;
-  readonly tasks: string;
-  readonly assignments: string;
-  readonly batches: string;
-  readonly statuses: string;
-  readonly retries: string;
-  readonly cancels: string;
-  readonly checkpoints: string;
-  readonly steps: string;
-  readonly signals: string;
-  readonly streams: string;
-  readonly links: string;
-  readonly requests: string;
+/** The znode paths of all records below one root. The fields that are functions can be passed as callbacks. */
+export class Layout extends RootedPaths {
+  readonly masters = `${this.root}/masters`;
+  readonly primary = `${this.root}/primary`;
+  readonly workers = `${this.root}/workers`;
+  readonly tasks = `${this.root}/tasks`;
+  readonly assignments = `${this.root}/assignments`;
+  readonly batches = `${this.root}/batches`;
+  readonly statuses = `${this.root}/statuses`;
+  readonly retries = `${this.root}/retries`;
+  readonly cancels = `${this.root}/cancels`;
+  readonly checkpoints = `${this.root}/checkpoints`;
+  readonly steps = `${this.root}/steps`;
+  readonly signals = `${this.root}/signals`;
+  readonly streams = `${this.root}/streams`;
+  readonly links = `${this.root}/links`;
+  readonly requests = `${this.root}/requests`;
   /** Holds each `DeletionRequest`. It is apart from the buckets of `requests`, in which workers may write. */
-  readonly deletions: string;
+  readonly deletions = `${this.root}/requests/deletions`;
   /** Holds the audit log of signals. Its children are the inboxes. */
-  readonly signalAudit: string;
-  readonly auditLog: AuditLayout;
-  readonly progress: string;
-  readonly uniques: string;
+  readonly signalAudit = `${this.root}/signal-audit`;
+  readonly auditLog = new AuditLayout(this.root);
+  readonly progress = `${this.root}/progress`;
+  readonly uniques = `${this.root}/uniques`;
   /** Markers of tasks that need a completion notification. */
-  readonly notices: string;
+  readonly notices = `${this.root}/notices`;
   /** Pauses of keys that handlers requested. */
-  readonly holds: string;
+  readonly holds = `${this.root}/holds`;
   /** The requests of running attempts to try a step that has keys. Its buckets are created on first use. */
-  readonly permits: string;
+  readonly permits = `${this.root}/permits`;
   /** The usage of rate limits that a new primary must know. */
-  readonly throttles: string;
+  readonly throttles = `${this.root}/throttles`;
   /** Holds the reason why a namespace rejects tasks. Empty or missing while it accepts them. */
-  readonly full: string;
+  readonly full = `${this.root}/full`;
   /** Lists the queues that have reached their maximum backlog. Empty or missing while no queue has one. */
-  readonly fullQueues: string;
+  readonly fullQueues = `${this.root}/full-queues`;
   /** Holds the primary's `SlotGrant`. Empty or missing while it grants nothing. */
-  readonly slotGrant: string;
+  readonly slotGrant = `${this.root}/slot-grant`;
   /** The number of tasks by queue and state, as the primary last published it. */
-  readonly counts: string;
+  readonly counts = `${this.root}/counts`;
   /** Holds the pages of the index of tasks that are due much later. */
-  readonly delayIndex: string;
+  readonly delayIndex = `${this.root}/delay-index`;
   /** Holds the version of the namespace's data. */
-  readonly dataVersion: string;
+  readonly dataVersion = `${this.root}/data-version`;
   /** Exists in a namespace that was restored from a backup, and records when. */
-  readonly restored: string;
+  readonly restored = `${this.root}/restored`;
   /** Holds a `BlobStoreRecord`. Its ephemeral children are the permits to upload. */
-  readonly blobs: string;
+  readonly blobs = `${this.root}/blobs`;
   /** Each child holds an `OutboxRecord`. */
-  readonly outboxes: string;
+  readonly outboxes = `${this.root}/outboxes`;
   /** The name of each child is a handler and one of its sensitive paths. */
-  readonly sensitive: string;
+  readonly sensitive = `${this.root}/sensitive`;
   /** Each child holds an `EventRecord`. */
-  readonly events: string;
+  readonly events = `${this.root}/events`;
 
-  constructor(root = '/reeve') {
-    this.root = root;
-    this.masters = `${root}/masters`;
-    this.primary = `${root}/primary`;
-    this.workers = `${root}/workers`;
-    this.tasks = `${root}/tasks`;
-    this.assignments = `${root}/assignments`;
-    this.batches = `${root}/batches`;
-    this.statuses = `${root}/statuses`;
-    this.retries = `${root}/retries`;
-    this.cancels = `${root}/cancels`;
-    this.checkpoints = `${root}/checkpoints`;
-    this.steps = `${root}/steps`;
-    this.signals = `${root}/signals`;
-    this.streams = `${root}/streams`;
-    this.links = `${root}/links`;
-    this.requests = `${root}/requests`;
-    this.deletions = `${root}/requests/deletions`;
-    this.signalAudit = `${root}/signal-audit`;
-    this.auditLog = new AuditLayout(root);
-    this.progress = `${root}/progress`;
-    this.uniques = `${root}/uniques`;
-    this.notices = `${root}/notices`;
-    this.holds = `${root}/holds`;
-    this.permits = `${root}/permits`;
-    this.throttles = `${root}/throttles`;
-    this.full = `${root}/full`;
-    this.fullQueues = `${root}/full-queues`;
-    this.slotGrant = `${root}/slot-grant`;
-    this.counts = `${root}/counts`;
-    this.delayIndex = `${root}/delay-index`;
-    this.dataVersion = `${root}/data-version`;
-    this.restored = `${root}/restored`;
-    this.blobs = `${root}/blobs`;
-    this.outboxes = `${root}/outboxes`;
-    this.sensitive = `${root}/sensitive`;
-    this.events = `${root}/events`;
-  }
+  readonly task = inBuckets(this.tasks);
 
-  task(taskId: TaskId): string {
-    return `${this.tasks}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly status = inBuckets(this.statuses);
 
-  status(taskId: TaskId): string {
-    return `${this.statuses}/${bucketOf(taskId)}/${taskId}`;
-  }
-
-  retry(taskId: TaskId): string {
-    return `${this.retries}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly retry = inBuckets(this.retries);
 
   /** A cancellation request. Created by a client, and removed with the final status. */
-  cancel(taskId: TaskId): string {
-    return `${this.cancels}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly cancel = inBuckets(this.cancels);
 
   /** The checkpoint for a task's next attempt. */
-  checkpoint(taskId: TaskId): string {
-    return `${this.checkpoints}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly checkpoint = inBuckets(this.checkpoints);
 
   /** The journal of a durable task. */
-  stepsOf(taskId: TaskId): string {
-    return `${this.steps}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly stepsOf = inBuckets(this.steps);
 
   /** The pending signals of a task, and a receipt for every signal that it was sent. */
-  signalsOf(taskId: TaskId): string {
-    return `${this.signals}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly signalsOf = inBuckets(this.signals);
 
   /** The head of a task's streams. Its children are the sealed pages and the published state. */
-  streamsOf(taskId: TaskId): string {
-    return `${this.streams}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly streamsOf = inBuckets(this.streams);
 
   /** The family record of a workflow or durable task. Its children are the pages. */
-  linksOf(taskId: TaskId): string {
-    return `${this.links}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly linksOf = inBuckets(this.links);
 
   /** A `FamilyRequest` about a task. */
-  request(taskId: TaskId): string {
-    return `${this.requests}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly request = inBuckets(this.requests);
 
   published(taskId: TaskId): string {
     return `${this.streamsOf(taskId)}/published`;
   }
 
   /** Exists once a child that the task needs to resume was deleted. Every release discards it with the task's signals. */
-  incomplete(taskId: TaskId): string {
-    return `${this.signalsOf(taskId)}/~incomplete`;
-  }
+  readonly incomplete = (taskId: TaskId): string => `${this.signalsOf(taskId)}/~incomplete`;
+
+  /** Exists if a retry of the task may start at-most-once work again. */
+  readonly once = (taskId: TaskId): string => `${this.signalsOf(taskId)}/~once`;
 
   /** With an id appended, exists if the task has waited for that task, which needs a serial key of an ancestor. */
   blockedBy(taskId: TaskId): string {
@@ -231,9 +172,7 @@ export class Layout {
   }
 
   /** The progress of a worker's tasks. */
-  progressOf(workerId: string): string {
-    return `${this.progress}/${workerId}`;
-  }
+  readonly progressOf = inFolder(this.progress);
 
   /** Exists if the holder in this version of a key was deleted after it was cancelled or had expired. */
   undone(hash: string, version: number): string {
@@ -241,18 +180,14 @@ export class Layout {
   }
 
   /** The holder of a deduplication key, by its hash. */
-  unique(hash: string): string {
-    return `${this.uniques}/${hash.slice(-2)}/${hash}`;
-  }
+  readonly unique = (hash: string): string => `${this.uniques}/${hash.slice(-2)}/${hash}`;
 
   /** Names the task that the outbox row with this id has joined. Like a key, it is deleted after that task. */
   outboxJoin(rowId: TaskId): string {
     return this.unique(`id-outbox-${rowId}`);
   }
 
-  event(name: string): string {
-    return `${this.events}/${name}`;
-  }
+  readonly event = inFolder(this.events);
 
   /** The receipt of an emit, by the hash of its event and id. It is deleted like a key. */
   emitReceipt(hash: string): string {
@@ -264,9 +199,7 @@ export class Layout {
   }
 
   /** The marker of a pending completion notification. */
-  notice(taskId: TaskId): string {
-    return `${this.notices}/${bucketOf(taskId)}/${taskId}`;
-  }
+  readonly notice = inBuckets(this.notices);
 
   /**
    * Marks a key's task as never assigned. The primary assigning it and a client replacing it race to delete the marker.
@@ -275,22 +208,16 @@ export class Layout {
     return `${this.unique(hash)}/${taskId}`;
   }
 
-  worker(workerId: string): string {
-    return `${this.workers}/${workerId}`;
-  }
+  readonly worker = inFolder(this.workers);
 
-  assignmentsOf(workerId: string): string {
-    return `${this.assignments}/${workerId}`;
-  }
+  readonly assignmentsOf = inFolder(this.assignments);
 
   assignment(workerId: string, taskId: TaskId): string {
     return `${this.assignments}/${workerId}/${taskId}`;
   }
 
   /** The folder of a worker's batches. */
-  batchesOf(workerId: string): string {
-    return `${this.batches}/${workerId}`;
-  }
+  readonly batchesOf = inFolder(this.batches);
 
   batch(workerId: string, name: string): string {
     return `${this.batches}/${workerId}/${name}`;
@@ -323,6 +250,14 @@ export class Layout {
     const leaf = afterGroup < 0 ? undefined : path.slice(afterGroup + 1);
     return leaf === undefined ? parseWorkerPath(folder, group) : parseTaskPath(folder, group, leaf as TaskId);
   }
+}
+
+function inBuckets(folder: string): (taskId: TaskId) => string {
+  return (taskId) => `${folder}/${bucketOf(taskId)}/${taskId}`;
+}
+
+function inFolder(folder: string): (name: string) => string {
+  return (name) => `${folder}/${name}`;
 }
 
 function parseWorkerPath(folder: string, workerId: string): PathKind | undefined {

@@ -22,7 +22,7 @@ const PEER_TITLES: Readonly<Record<Backend, string>> = {
   'replicated-redis': 'BullMQ, two replicas',
   postgres: 'BullMQ on PostgreSQL',
 };
-const FLOOR: Contender = { kind: 'floor' };
+const FLOORS: readonly Contender[] = [{ kind: 'floor' }, { kind: 'bare' }];
 
 type ReeveContender = Extract<Contender, { kind: 'reeve' }>;
 type Results = ReadonlyMap<Contender, readonly Measurement[]>;
@@ -53,20 +53,23 @@ export async function compareWorkloads(flags: CompareFlags, say: (line: string) 
   const reeve = checkouts.flatMap((checkout) => engines.map((engine) => toContender(checkout, engine)));
   const matches = matchWithBullMq(reeve, flags);
   const contenders = matches.flatMap((match) => [match.peer ?? [], match.reeve].flat());
-  const floor: Match = { peer: FLOOR, reeve: flags['no-floor'] ? [] : reeve.filter(({ engine }) => engine === 'one') };
+  const single = flags['no-floor'] ? undefined : matches.find((match) => match.reeve.some(isOneCoordinator));
+  const floor: Match = { peer: single?.peer, reeve: single === undefined ? [] : FLOORS };
   say(formatMatchHeader(matches));
   const [floorRows, cpuRows]: [string[], string[]] = [[], []];
   for (const name of names) {
     const hasFloor = WORKLOADS[name]?.hasFloor === true && floor.reeve.length > 0;
-    const results = await measureInTurn(name, hasFloor ? [FLOOR, ...contenders] : contenders, reps);
+    const results = await measureInTurn(name, hasFloor ? [...FLOORS, ...contenders] : contenders, reps);
     say(formatMatchRow(name, matches, results));
     if (hasFloor) floorRows.push(formatMatchRow(name, [floor], results));
     if (WORKLOADS[name]?.unit === '/s') cpuRows.push(...formatCpuRows(name, results));
   }
-  if (floorRows.length > 0) say(['\nCompared with the floor:\n', formatMatchHeader([floor]), ...floorRows].join('\n'));
+  if (floorRows.length > 0) say(['\nThe floors:\n', formatMatchHeader([floor]), ...floorRows].join('\n'));
   const cpuHeader = formatHeader(['Workload', 'System', 'Client', 'Servers', 'Masters', 'History', 'Worker']);
   if (cpuRows.length > 0) say(['\nCPU microseconds per task:\n', cpuHeader, ...cpuRows].join('\n'));
 }
+
+const isOneCoordinator = (contender: Contender): boolean => contender.kind === 'reeve' && contender.engine === 'one';
 
 function formatMatchHeader(matches: readonly Match[]): string {
   const titles = matches.flatMap(({ peer, reeve }) =>
@@ -110,6 +113,7 @@ async function measureInTurn(name: string, contenders: readonly Contender[], rep
 
 function toTitle(contender: Contender): string {
   if (contender.kind === 'floor') return 'Floor';
+  if (contender.kind === 'bare') return 'Bare writes';
   if (contender.kind === 'bullmq') return PEER_TITLES[contender.backend];
   const { title } = ENGINES[contender.engine];
   return contender.checkout === resolve(CHECKOUT) ? title : `${title} (${basename(contender.checkout)})`;

@@ -42,6 +42,13 @@ export class ReeveSystem implements System {
   }
 
   async #servePlain(group: ProcessGroup): Promise<string> {
+    const address = await this.startCoordinators(group);
+    group.spawn('master', this.#toCommand(['master', '--connect', address]));
+    return address;
+  }
+
+  /** Returns their address. */
+  async startCoordinators(group: ProcessGroup): Promise<string> {
     const members: Member[] = [];
     for (const id of this.#engine === 'three' ? [1, 2, 3] : [1]) {
       members.push({ id, port: await freePort(), peerPorts: `${await freePort()}:${await freePort()}` });
@@ -50,9 +57,7 @@ export class ReeveSystem implements System {
     for (const { port } of members) {
       await group.until('a coordinator', async () => (await fourLetterWord(port, 'srvr')).includes('Mode: '));
     }
-    const address = members.map(({ port }) => `127.0.0.1:${port}`).join();
-    group.spawn('master', this.#toCommand(['master', '--connect', address]));
-    return address;
+    return members.map(({ port }) => `127.0.0.1:${port}`).join();
   }
 
   async connect(address: string): Promise<Producer> {

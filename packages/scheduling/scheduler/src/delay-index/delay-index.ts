@@ -4,13 +4,11 @@ import type { StoredSpec } from '../backlog/pending-task.ts';
 import { ID_WORDS, readIdWords, writeIdWords } from './id-words.ts';
 import { countRows, type IndexPage, PageBuilder } from './index-page.ts';
 import { QueueNumbers } from './queue-numbers.ts';
-import { ROW, ROW_WORDS, RowTable } from './row-table.ts';
+import { ROW, ROW_WORDS, ROWS_MAX, RowTable } from './row-table.ts';
 import { StoredPages } from './stored-pages.ts';
 
 /** Enough to read a million tasks that share one due time. */
 export const LOAD_AHEAD_MS = 30_000;
-/** The fingerprints of a bucket must fit into one request of 1 MB. */
-const BUCKET_ROWS_MAX = 120_000;
 const DUE_AT_S_MAX = 2 ** 32 - 1;
 const QUEUE_BITS = 16;
 const QUEUE_MASK = 2 ** QUEUE_BITS - 1;
@@ -215,7 +213,7 @@ export class DelayIndex {
   #add(source: Int32Array, start: number, queue: string): boolean {
     const bucket = findBucket(source, start);
     const table = this.#tables[bucket] as RowTable;
-    const number = table.size < BUCKET_ROWS_MAX ? this.queues.acquire(queue) : undefined;
+    const number = table.size < ROWS_MAX ? this.queues.acquire(queue) : undefined;
     if (number === undefined) return false;
     const at = table.add(source, start);
     table.words[at * ROW_WORDS + ROW.queueAndPage] = number;

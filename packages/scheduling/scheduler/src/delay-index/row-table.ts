@@ -12,6 +12,11 @@ export const ROW = {
 
 export const ROW_WORDS = ROW.queueAndPage + 1;
 
+/** A slot has the position of a row in its lower bits, which limits the size of a table, and the top of the row's hash above. */
+const POSITION_BITS = 17;
+const POSITION_MASK = 2 ** POSITION_BITS - 1;
+/** The fingerprints of a table must also fit into one request of 1 MB. */
+export const ROWS_MAX = 120_000;
 const ROWS_MIN = 8;
 const GROWTH = 1.25;
 
@@ -21,7 +26,7 @@ export class RowTable {
   size = 0;
   /** The number of rows that a page stores. */
   stored = 0;
-  /** Positions of rows, counted from 1, with linear probing. */
+  /** Positions of rows, counted from 1, with linear probing. The hash bits spare a probe the cache miss of reading the row. */
   #slots: Int32Array<ArrayBuffer> = new Int32Array(1);
 
   clone(): RowTable {
@@ -35,7 +40,7 @@ export class RowTable {
 
   /** Returns the position of the row with the id at `start`, or -1. */
   find(source: Int32Array, start: number): number {
-    return (this.#slots[this.#findSlot(source, start)] as number) - 1;
+    return toPosition(this.#slots[this.#findSlot(source, start)] as number);
   }
 
   /** Whether a row has the same fingerprint as the row at `start`. */
@@ -50,7 +55,7 @@ export class RowTable {
     if (this.size * ROW_WORDS === this.words.length) this.#resize();
     const at = this.size;
     for (let word = 0; word < ROW_WORDS; word += 1) this.words[at * ROW_WORDS + word] = source[start + word] as number;
-    this.#slots[this.#findSlot(source, start)] = at + 1;
+    this.#index(at);
     this.size += 1;
     return at;
   }
@@ -80,15 +85,27 @@ export class RowTable {
     const slots = 2 ** Math.ceil(Math.log2(rows * GROWTH));
     if (slots === this.#slots.length) return;
     this.#slots = new Int32Array(this.#slots.buffer.transfer(slots * Int32Array.BYTES_PER_ELEMENT)).fill(0);
-    for (let at = 0; at < this.size; at += 1) this.#slots[this.#findSlot(this.words, at * ROW_WORDS)] = at + 1;
+    for (let at = 0; at < this.size; at += 1) this.#index(at);
+  }
+
+  /** Gives a slot to a row that has none. */
+  #index(at: number): void {
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    const hash = hashIdWords(this.words, at * ROW_WORDS);
+    let slot = hash & mask;
+    while (slots[slot] !== 0) slot = (slot + 1) & mask;
+    slots[slot] = (hash & ~POSITION_MASK) | (at + 1);
   }
 
   #swap(a: number, b: number): void {
     if (a === b) return;
     const { words } = this;
+    const slots = this.#slots;
     const slotOfA = this.#findSlot(words, a * ROW_WORDS);
-    this.#slots[this.#findSlot(words, b * ROW_WORDS)] = a + 1;
-    this.#slots[slotOfA] = b + 1;
+    const slotOfB = this.#findSlot(words, b * ROW_WORDS);
+    slots[slotOfA] = (slots[slotOfA] as number) + b - a;
+    slots[slotOfB] = (slots[slotOfB] as number) + a - b;
     for (let word = 0; word < ROW_WORDS; word += 1) {
       const value = words[a * ROW_WORDS + word] as number;
       words[a * ROW_WORDS + word] = words[b * ROW_WORDS + word] as number;
@@ -100,9 +117,12 @@ export class RowTable {
   #findSlot(source: Int32Array, start: number): number {
     const { words } = this;
     const mask = this.#slots.length - 1;
-    for (let slot = hashIdWords(source, start) & mask; ; slot = (slot + 1) & mask) {
-      const own = ((this.#slots[slot] as number) - 1) * ROW_WORDS;
-      if (own < 0) return slot;
+    const hash = hashIdWords(source, start);
+    for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
+      const entry = this.#slots[slot] as number;
+      if (entry === 0) return slot;
+      if ((entry ^ hash) >>> POSITION_BITS !== 0) continue;
+      const own = toPosition(entry) * ROW_WORDS;
       let word = ID_WORDS - 1;
       while (word >= 0 && words[own + word] === source[start + word]) word -= 1;
       if (word < 0) return slot;
@@ -115,11 +135,16 @@ export class RowTable {
     const mask = slots.length - 1;
     let gap = slot;
     for (let next = (gap + 1) & mask; slots[next] !== 0; next = (next + 1) & mask) {
-      const home = hashIdWords(this.words, ((slots[next] as number) - 1) * ROW_WORDS) & mask;
+      const home = hashIdWords(this.words, toPosition(slots[next] as number) * ROW_WORDS) & mask;
       if (((next - home) & mask) < ((next - gap) & mask)) continue;
       slots[gap] = slots[next] as number;
       gap = next;
     }
     slots[gap] = 0;
   }
+}
+
+/** Returns -1 for a free slot. */
+function toPosition(entry: number): number {
+  return (entry & POSITION_MASK) - 1;
 }

@@ -38,7 +38,7 @@ export interface StorageSettings {
 export const STORAGE_DEFAULTS = {
   segmentBytesMax: 16 * 1024 * 1024,
   snapshotEntries: 100_000,
-  snapshotLogBytes: 256 * 1024 * 1024,
+  snapshotLogBytes: 128 * 1024 * 1024,
   obsoleteBytesMin: 64 * 1024 * 1024,
   snapshotsKept: 3,
   retry: { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.2 },

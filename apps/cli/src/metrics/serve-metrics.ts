@@ -25,7 +25,7 @@ export interface ServedMetrics<M> {
 /**
  * Serves `/metrics` and `/healthz` if the options enable them. `load` is only called then, and under `reeve serve`.
  *
- * @throws HttpError if it cannot listen, for example because the port is in use
+ * @throws ListenError if it cannot listen, for example because the port is in use
  */
 export async function serveMetrics<M extends ProcessMetrics>(
   raw: RawMetrics,

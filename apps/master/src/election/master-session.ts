@@ -6,68 +6,23 @@ import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { FleetPaths } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
-import { ClusterState, DelayIndex, type PreloadedRecords, SchedulerState, StandbyState } from '@reeve/scheduler';
+import { ClusterState, DelayIndex, type PreloadedRecords, StandbyState } from '@reeve/scheduler';
 import { SchedulePaths } from '@reeve/schedules';
-import {
-  addFolders,
-  addPlainFolders,
-  BatchStore,
-  CascadeStore,
-  createRoot,
-  initialise,
-  PrimaryStore,
-  readBatches,
-  readHandlerFailures,
-  SpecCache,
-  startCounting,
-} from '@reeve/task-store';
-import { FleetStore, readWorkerRestrictions } from '@reeve/task-store/fleets';
+import { addFolders, addPlainFolders, createRoot, initialise, PrimaryStore, SpecCache } from '@reeve/task-store';
+import { FleetStore } from '@reeve/task-store/fleets';
 import { prepareMigration } from '@reeve/task-store/migration';
-import {
-  coordinatorClock,
-  encodePrimary,
-  Layout,
-  namespaceAt,
-  type PathKind,
-  type PrimaryRecord,
-  type TaskId,
-} from '@reeve/tasks';
-import { AuditController } from '../controllers/audit-controller.ts';
-import { BacklogController } from '../controllers/backlog-controller.ts';
-import { BoundsController } from '../controllers/bounds-controller.ts';
-import { BreakerController, type BreakerControllerOptions } from '../controllers/breaker-controller.ts';
-import { CancellationController } from '../controllers/cancellation-controller.ts';
-import type { BeforeDelete, Controller, EventType } from '../controllers/controller.ts';
-import { CountsController, type CountsControllerOptions } from '../controllers/counts-controller.ts';
-import { DeletionController } from '../controllers/deletion-controller.ts';
-import { DrainController } from '../controllers/drain-controller.ts';
-import { ExpiryController } from '../controllers/expiry-controller.ts';
-import { FleetController } from '../controllers/fleets/fleet-controller.ts';
-import { ForwardController } from '../controllers/forward-controller.ts';
-import { GrantController } from '../controllers/grant-controller.ts';
-import { HistoryFollower } from '../controllers/history-follower.ts';
-import { HoldController } from '../controllers/hold-controller.ts';
-import { IndexController } from '../controllers/index-controller.ts';
-import { KeySweeper } from '../controllers/key-sweeper.ts';
-import { NoticeController } from '../controllers/notice-controller.ts';
-import { PermitReader, PermitWriter } from '../controllers/permit-controllers.ts';
-import { RateController, type RateControllerOptions } from '../controllers/rate-controller.ts';
-import { RetryController, type RetryControllerOptions } from '../controllers/retry-controller.ts';
-import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
+import { coordinatorClock, encodePrimary, Layout, type PathKind, type PrimaryRecord } from '@reeve/tasks';
+import type { EventType } from '../controllers/controller.ts';
 import type { MasterSettings } from '../master-options.ts';
-import { RestoreGuard } from '../restore/restore-guard.ts';
-import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
-import { DefaultsWriter } from '../scheduling/defaults-writer.ts';
 import { EventPacer } from '../scheduling/event-pacer.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { Preloader } from '../scheduling/preloader.ts';
-import { chooseRetentionLimits } from '../scheduling/retention-limits.ts';
-import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
+import type { TermReport, TermSurvey } from '../scheduling/scheduler.ts';
 import { SpecReader } from '../scheduling/spec-reader.ts';
 import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
-import type { PrimaryCount } from './master-count.ts';
 import { Migrator } from './migrator.ts';
+import { beginTerm, prepareTerm, type Term, type TermSources } from './term.ts';
 import { STABLE_TERM_MS, TermHealth } from './term-health.ts';
 
 /** `primary` schedules tasks, `backup` is on standby, and `away` is disconnected. */
@@ -123,21 +78,18 @@ export class MasterSession {
   readonly #layout: Layout;
   readonly #cluster: ClusterState;
   readonly #watcher: ClusterWatcher;
-  readonly #specs: SpecCache;
   readonly #reader: SpecReader;
   readonly #limits: LimitsFollower;
   readonly #migrator: Migrator;
   readonly #rebalancer: LeaderRebalancer;
   readonly #onRole: (role: MasterRole) => void;
-  readonly #onCount: (count: PrimaryCount) => void;
+  readonly #sources: Omit<TermSources, 'store' | 'clock'>;
   readonly #stopListening: () => void;
   /** The coordinators' clock, once this master has been primary. */
   #clock: Clock;
   #election: LeaderElection | undefined;
-  #term: Scheduler | undefined;
+  #term: Term | undefined;
   #preloader: Preloader | undefined;
-  #fleets: FleetController | undefined;
-  #history: HistoryFollower | undefined;
   #role: MasterRole = 'away';
   readonly #reconciliation = new SingleFlight(async () => {
     if (this.#isStopped) return;
@@ -157,7 +109,6 @@ export class MasterSession {
     this.#access = access;
     this.#settings = settings;
     this.#onRole = onRole;
-    this.#onCount = (count) => settings.onCount({ namespace: electionOptions.namespace, ...count });
     this.#clock = settings.clock;
     this.#layout = new Layout(settings.root);
     this.#cluster = new ClusterState(this.#layout, new DelayIndex(settings.loadAheadMs));
@@ -168,16 +119,16 @@ export class MasterSession {
       if (path === this.#layout.root) onRootChanged?.();
       if (kind === undefined && path.startsWith(masters)) this.#rebalancer.check();
       if (kind === 'status' || (kind === 'task' && type === 'deleted')) this.#reader.forget(path);
-      this.#term?.changed(path, type, kind);
+      this.#term?.scheduler.changed(path, type, kind);
     };
     this.#migrator = new Migrator({ client, layout: this.#layout, ...settings });
-    this.#specs = new SpecCache(this.#layout);
+    const specs = new SpecCache(this.#layout);
     this.#reader = new SpecReader(client, this.#layout);
     this.#watcher = new ClusterWatcher({
       client,
       layout: this.#layout,
       cluster: this.#cluster,
-      specs: this.#specs,
+      specs,
       onEvent,
     });
     this.#limits = new LimitsFollower({
@@ -185,8 +136,20 @@ export class MasterSession {
       root: settings.root,
       name: settings.name,
       logger: settings.logger,
-      onChange: (limits) => this.#term?.limit(limits),
+      onChange: (limits) => this.#term?.scheduler.limit(limits),
     });
+    this.#sources = {
+      client,
+      access,
+      settings,
+      specs,
+      layout: this.#layout,
+      cluster: this.#cluster,
+      pages: this.#watcher.pages,
+      reader: this.#reader,
+      limits: this.#limits,
+      onCount: (count) => settings.onCount({ namespace: electionOptions.namespace, ...count }),
+    };
     this.#rebalancer = new LeaderRebalancer({
       ...electionOptions,
       client,
@@ -214,19 +177,19 @@ export class MasterSession {
   /** Returns the role and, on a primary, the term's status. */
   report(): MasterReport {
     const role = this.#client.state === 'connected' ? this.#role : 'away';
-    const term = this.#term?.report();
+    const term = this.#term;
     return term === undefined
       ? { role, ...(this.#preloader && { preloaded: this.#preloader.count }) }
       : {
           role,
-          term: { ...term, missingWorkers: this.#fleets?.missing ?? new Map() },
-          missingHistory: this.#history?.missing ?? 0,
+          term: { ...term.scheduler.report(), missingWorkers: term.fleets.missing },
+          missingHistory: term.history.missing ?? 0,
         };
   }
 
   /** Returns detailed statistics on a primary. Scans every ready task. */
   survey(): TermSurvey | undefined {
-    return this.#term?.survey();
+    return this.#term?.scheduler.survey();
   }
 
   /** Connects, loads the tree and joins the election. Resolves once the candidate znode exists. */
@@ -377,63 +340,17 @@ export class MasterSession {
     const takenOverAt = this.#settings.clock.now();
     if (isOutdated) await this.#migrator.run(store);
     const clock = coordinatorClock({ theirMs: store.since, ownMs: takenOverAt }, this.#settings.clock);
-    const parts = { client: this.#client, layout: this.#layout, store, clock };
-    const { logger } = this.#settings;
-    const preloader = this.#preloader;
-    // Sent together, because each round trip waits behind the bulk reads of the other namespaces.
-    const [batches, restrictions, failures, restore] = await Promise.all([
-      readBatches(this.#client, this.#layout),
-      readWorkerRestrictions(this.#client, this.#layout.root),
-      readHandlerFailures(this.#client, this.#layout),
-      RestoreGuard.open({ ...parts, cluster: this.#cluster, preloader, logger, onCount: this.#onCount }),
-    ]);
-    const retention = await this.#chooseRetention();
+    const prepared = await prepareTerm({ ...this.#sources, store, clock }, this.#preloader);
     await this.#preloader?.scanned;
     // If the connection was lost meanwhile, the next reconciliation starts the term.
     if (this.#isStopped || !this.#watcher.isSynced || this.#election?.candidate?.path !== candidatePath) return;
     this.#clock = clock;
-    // Restart their age, because the coordinator that created them may have had a different clock.
-    this.#cluster.replaceBatches(batches.map((batch) => ({ ...batch, since: clock.now() })));
-    const records = this.#stopPreloading();
-    const state = new SchedulerState(this.#cluster, clock.now(), records);
-    state.outcomes.restore(failures);
-    applyLimits(state, this.#limits.limits);
-    const onFailure = (reason: unknown) => this.#termFailed(term, reason);
-    const drains = new DrainController({ ...parts, state, logger }, restrictions);
-    const fleets = new FleetController({ ...parts, state, logger });
-    const isOpen = (taskId: TaskId) => this.#cluster.isUnfinished(taskId);
-    const notices = new NoticeController({ ...parts, isUnfinished: isOpen });
-    const schedules = new ScheduleController({ ...parts, state, logger, isUnfinished: isOpen, onCount: this.#onCount });
-    const beforeDelete = (ids: readonly TaskId[]) => Promise.all([notices.flush(ids), schedules.flush(ids)]);
-    const keys = new KeySweeper({ ...parts, isGone: (taskId) => !this.#cluster.hasSpec(taskId) });
-    const accounting = this.#createAccounting({ ...parts, state, logger }, beforeDelete);
-    const audit = new AuditController({ ...parts, logger });
-    const { rates, all: limiting } = createLimitControllers({ ...parts, state, logger, limits: this.#limits });
-    const scheduling = { cluster: this.#cluster, state, store, specs: this.#specs, rates, clock, logger };
-    const batchStore = new BatchStore(parts);
-    const assigner = new Assigner({ ...parts, ...scheduling, restore, batches: batchStore, onCount: this.#onCount });
-    const families = createFamilyControllers({ ...parts, cluster: this.#cluster, state, assigner, logger });
-    const term: Scheduler = new Scheduler({
-      ...parts,
-      state,
-      assigner,
-      defaults: new DefaultsWriter({ ...parts, store, state, logger }),
-      restore,
-      specs: this.#specs,
-      reader: this.#reader,
-      limitsFollower: this.#limits,
-      controllers: [...limiting, ...families, schedules, drains, fleets, notices, audit, ...accounting],
-      keys,
-      beforeDelete,
-      settings: { ...this.#settings, ...retention, clock },
-      onFailure,
-      onCount: this.#onCount,
+    const term: Term = beginTerm(prepared, {
+      records: this.#stopPreloading(),
+      onFailure: (reason) => this.#termFailed(term, reason),
     });
     this.#term = term;
-    this.#fleets = fleets;
-    const tookMs = this.#settings.clock.now() - startedAt;
-    const counts = { ...state.statistics.counts, preloaded: records?.count ?? 0 };
-    this.#termBegan({ epoch: store.epoch, ...counts, ...retention, tookMs });
+    this.#termBegan({ ...term.facts, tookMs: this.#settings.clock.now() - startedAt });
   }
 
   #termBegan(facts: object): void {
@@ -443,41 +360,10 @@ export class MasterSession {
     this.#rebalancer.check();
   }
 
-  #createAccounting(parts: Omit<CountsControllerOptions, 'retainGraceMs'>, beforeDelete: BeforeDelete): Controller[] {
-    this.#history = new HistoryFollower(this.#client, this.#layout.root);
-    const { pages } = this.#watcher;
-    return [
-      new IndexController({ ...parts, index: this.#cluster.index, pages, rowsMin: this.#settings.indexPageRowsMin }),
-      new CountsController({ ...parts, retainGraceMs: this.#settings.retainGraceMs }),
-      new ExpiryController({ ...parts, beforeDelete }),
-      new BacklogController({ ...parts, getMaxBacklogs: () => this.#limits.maxBacklogs }),
-      // The default namespace has no quota.
-      ...(namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController(parts)]),
-      this.#history,
-      // Last, so that it sees what the others have changed in the same pass.
-      new GrantController({
-        ...parts,
-        limits: this.#limits,
-        hasRoles: () => this.#access.areInEffect(this.#settings.root),
-      }),
-    ];
-  }
-
-  async #chooseRetention(): Promise<ReturnType<typeof chooseRetentionLimits>> {
-    const capacity = await startCounting(this.#client, this.#layout.root);
-    if (capacity.server === 'zookeeper' && !capacity.isCounted) {
-      this.#settings.logger.warn(
-        { event: 'namespace_unbounded' },
-        "ZooKeeper denies the quotas that count this namespace, so a backlog can exhaust ZooKeeper's memory",
-      );
-    }
-    return chooseRetentionLimits(this.#settings, capacity.capacityBytes);
-  }
-
   /** The records that the term has read are kept for this master's next term. */
   #endTerm(reason: string): void {
     if (this.#isStopped) this.#stopPreloading();
-    const term = this.#term;
+    const term = this.#term?.scheduler;
     if (term === undefined) return;
     this.#term = undefined;
     clearTimeout(this.#stableTimer);
@@ -488,12 +374,12 @@ export class MasterSession {
   }
 
   /** Handles a fenced write or any other failure of the term. */
-  #termFailed(term: Scheduler, reason: unknown): void {
+  #termFailed(term: Term, reason: unknown): void {
     if (term !== this.#term) return;
     this.#endTerm(codeOf(reason) ?? messageOf(reason));
     if (codeOf(reason) === 'deposed') return this.#rejoinElection();
     this.#settings.logger.error(
-      { event: 'primary_failed', ...errorFacts(reason), epoch: term.epoch },
+      { event: 'primary_failed', ...errorFacts(reason), epoch: term.scheduler.epoch },
       'the primary failed; starting a new term',
     );
     this.#countFailure(messageOf(reason));
@@ -562,31 +448,4 @@ export class MasterSession {
 function errorFacts(error: unknown): object {
   const facts = typeof error === 'object' && error !== null && 'facts' in error ? error.facts : undefined;
   return { ...(facts as object | undefined), reason: messageOf(error) };
-}
-
-function createLimitControllers(
-  options: Pick<RateControllerOptions, 'client' | 'layout' | 'store' | 'clock'> & {
-    readonly state: SchedulerState;
-    readonly limits: LimitsFollower;
-    readonly logger: BreakerControllerOptions['logger'];
-  },
-): { readonly rates: RateController; readonly all: readonly Controller[] } {
-  const { rates: gate, steps } = options.state;
-  const holds = new HoldController({ ...options, gate });
-  const permits = new PermitReader({ ...options, steps, catchUp: () => options.limits.catchUp() });
-  const breakers = new BreakerController({ ...options, gate: options.state.breakers });
-  const rates = new RateController({ ...options, gate, holds, breakers, permits });
-  return {
-    rates,
-    all: [rates, holds, breakers, permits, new PermitWriter({ ...options, steps, rates, reader: permits })],
-  };
-}
-
-function createFamilyControllers(options: RetryControllerOptions): readonly Controller[] {
-  return [
-    new CancellationController({ ...options, store: new CascadeStore(options) }),
-    new RetryController(options),
-    new DeletionController(options),
-    new ForwardController(options),
-  ];
 }

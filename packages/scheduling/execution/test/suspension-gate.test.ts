@@ -26,7 +26,7 @@ async function openGate() {
   await client.create(layout.task(sleeping.taskId), encodeSpec(specOf({ keys: [SERIAL] })));
   return {
     layout,
-    check: (suspension: Suspension) => checkSuspension(suspension, new WaitChecker(client, layout), NEVER),
+    check: (suspension: Suspension) => checkSuspension(suspension, () => new WaitChecker(client, layout), NEVER),
   };
 }
 

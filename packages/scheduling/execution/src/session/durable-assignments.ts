@@ -184,8 +184,8 @@ export class DurableAssignments {
     task.suspending = suspending;
     // The attempt may have chosen its conditions before it knew of the cancellation.
     if (this.#isDraining || (cancellation !== undefined && !suspension.isCleaningUp)) suspending.abort();
-    const checker = new WaitChecker(this.#options.client, this.#options.layout);
-    void checkSuspension(suspension, checker, suspending.signal).then((verdict) => {
+    const createChecker = () => new WaitChecker(this.#options.client, this.#options.layout);
+    void checkSuspension(suspension, createChecker, suspending.signal).then((verdict) => {
       const decided = applyVerdict(result, verdict, this.#options.clock.now());
       const end = task.isReleased ? undefined : this.#undoFirst(active, task, decided);
       if (end !== undefined) this.#options.finish(active, end);

@@ -34,11 +34,12 @@ export function mayDeadlock(suspension: Suspension): boolean {
 /** Checks that a suspension will end before it is recorded. Never rejects. */
 export async function checkSuspension(
   suspension: Suspension,
-  checker: WaitChecker,
+  createChecker: () => WaitChecker,
   signal: AbortSignal,
 ): Promise<Verdict> {
   try {
-    const verdict = await retry(() => checkWaits(suspension, checker), { backoff: retryBackoff, signal });
+    // A checker caches what it has read, which may be outdated after a backoff.
+    const verdict = await retry(() => checkWaits(suspension, createChecker()), { backoff: retryBackoff, signal });
     // A workflow must run its clean-up steps. The wait of its next attempt finds the deadlock, and fails only the step.
     return verdict.kind === 'deadlock' && suspension.kind === 'workflow' ? { kind: 'resume' } : verdict;
   } catch {

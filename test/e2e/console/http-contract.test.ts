@@ -282,6 +282,7 @@ describe('a detached bulk change', () => {
 
   test('is stopped through another console, and cannot start again', async () => {
     const order = await startAndLeave('halted', 60);
+    expect((await send('POST /tasks/change', { ...order, perSecond: 50 })).body).toContain('still running');
     await call('POST /tasks/change/stop', { name: 'halted' }, { via: second });
     await expectStopped('halted');
     expect((await send('POST /tasks/change', order)).body).toContain('change_stopped');

@@ -39,7 +39,7 @@ interface Run {
 /** Runs the changes that outlast their request. Each ends when it is done or stopped, with its credentials, or with this console. */
 export class DetachedChanges {
   readonly #idempotency: IdempotencyStore;
-  readonly #runs = new Set<Run>();
+  readonly #runs = new Map<string, Run>();
 
   constructor(idempotency: IdempotencyStore) {
     this.#idempotency = idempotency;
@@ -48,13 +48,16 @@ export class DetachedChanges {
   /**
    * Starts a change that responds with lines, or follows it if it is running. Returns its latest line whenever that changes.
    *
-   * @throws ApiError `too_many_requests`, or the error of a change that fails before its first line
+   * @throws ApiError `too_many_requests`, `invalid_argument`, or the error of a change that fails before its first line
    */
   async run(name: string, context: ChangeRequest, start: Start): Promise<AsyncIterable<object>> {
     const key = toStopKey(context.caller, name);
-    const request = JSON.stringify([key, context.idempotencyKey, context.body]);
-    const run =
-      this.#runs.values().find((one) => one.request === request) ?? this.#start({ key, request }, context, start);
+    const request = JSON.stringify([context.idempotencyKey, context.body]);
+    const run = this.#runs.get(key) ?? this.#start({ key, request }, context, start);
+    if (run.request !== request) {
+      const message = 'A change with this name is still running, with other options. Stop it, or wait for its end.';
+      throw new ApiError({ code: 'invalid_argument' }, message);
+    }
     if (run.line === undefined) await run.changed.promise;
     if (run.line === undefined && run.error !== undefined) throw run.error;
     return follow(run);
@@ -63,7 +66,7 @@ export class DetachedChanges {
   /** Stops the caller's change with this name, whichever console runs it, and even if it has not arrived yet. */
   async stop(caller: Caller, name: string): Promise<void> {
     const key = toStopKey(caller, name);
-    const own = [...this.#runs].filter((run) => run.key === key);
+    const own = [this.#runs.get(key) ?? []].flat();
     await this.#end(own);
     await this.#idempotency.claim(key, '', Date.now()).catch((error: unknown) => {
       if (own.length === 0) throw error;
@@ -71,7 +74,7 @@ export class DetachedChanges {
   }
 
   stopAll(): Promise<void> {
-    return this.#end([...this.#runs]);
+    return this.#end([...this.#runs.values()]);
   }
 
   async #end(runs: readonly Run[]): Promise<void> {
@@ -86,7 +89,7 @@ export class DetachedChanges {
         `This console already runs ${RUNS_MAX} detached changes.`,
       );
     const run: Run = { ...names, stopping: new AbortController(), ended: deferred(), changed: deferred() };
-    this.#runs.add(run);
+    this.#runs.set(run.key, run);
     void this.#apply(run, context, start);
     return run;
   }
@@ -115,7 +118,7 @@ export class DetachedChanges {
       run.error = signal.aborted ? new ApiError({ code: 'change_stopped' }, STOPPED) : error;
     }
     clearInterval(timer);
-    this.#runs.delete(run);
+    this.#runs.delete(run.key);
     run.isOver = true;
     run.changed.resolve();
     run.ended.resolve();

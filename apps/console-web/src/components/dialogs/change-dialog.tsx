@@ -58,8 +58,11 @@ function useBulkChange(asked: PendingChange) {
   const { run, ...action } = useAction('form');
   const [detachAs] = useState(createKey);
   const stopping = useAction('button');
-  // Without a response, the change may still be running.
-  const mayBeRunning = action.isBusy || action.error instanceof UnansweredError;
+  // Once a response was lost, the change may be running, whatever later requests return.
+  const [wasUnanswered, setUnanswered] = useState(false);
+  const isUnanswered = action.error instanceof UnansweredError;
+  useEffect(() => setUnanswered((was) => was || isUnanswered), [isUnanswered]);
+  const mayBeRunning = action.isBusy || isUnanswered || (wasUnanswered && !isDone);
   const choice = {
     do: asked.do,
     filter,

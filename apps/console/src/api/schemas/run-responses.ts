@@ -33,7 +33,7 @@ export const taskChildren = z
   .object({
     children: z
       .array(taskSummary.extend({ dueAt: recordTime.describe('When its current run became due.') }))
-      .describe('Failed tasks, then unfinished ones, then the rest, each by due recordTime.'),
+      .describe('Failed tasks, then unfinished ones, then the rest, each by due time.'),
     counts: z.object(counts).describe('Counts of all children, regardless of "state", "phase" and "limit".'),
     dueAt: recordTime.optional().describe('The earliest due time among the matching children.'),
     finishedAt: recordTime.optional().describe('The latest finish among the matching children.'),

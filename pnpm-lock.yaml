@@ -1467,9 +1467,6 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../coordination/client
-      '@reeve/configuration':
-        specifier: workspace:*
-        version: link:../../coordination/configuration
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets

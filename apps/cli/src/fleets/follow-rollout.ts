@@ -21,9 +21,9 @@ export async function followRollout(
   for (const open = new Set(names); open.size > 0; await sleep(POLL_MS, { signal }).catch(() => undefined)) {
     if (signal.aborted)
       throw interrupted({ advice: 'The rollout continues. Check its progress with "reeve fleet list".' });
-    const { fleets, hosts } = await store.read();
+    const hosts = await store.readHostReports();
     for (const name of open) {
-      const fleet = fleets.find((one) => one.name === name);
+      const fleet = await store.find(name);
       const end =
         fleet === undefined ? { text: 'was deleted', succeeded: false } : rolloutOutcome(fleet, { hosts, revisions });
       const text = end?.text ?? progressText(fleet as Fleet, hosts);

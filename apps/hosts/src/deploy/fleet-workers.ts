@@ -28,7 +28,7 @@ export const NO_WORKERS: EarlierWorkers = { failing: [], pids: [] };
 export async function drainWorkers(deployment: Deployment, host: Host): Promise<EarlierWorkers> {
   const { operator, options } = deployment;
   const name = findAgentName(host);
-  const { hosts } = await withFleets(operator, (store) => store.read());
+  const hosts = await withFleets(operator, (store) => store.readHostReports());
   const own = hosts.find((one) => one.host === name);
   const workers = own?.agent?.workers ?? [];
   const failing = workers.flatMap(({ fleet, phase }) => (phase === 'failing' ? fleet : []));
@@ -47,7 +47,7 @@ export async function drainWorkers(deployment: Deployment, host: Host): Promise<
 export async function resumeWorkers(deployment: Deployment, host: Host, earlier: EarlierWorkers): Promise<void> {
   const name = findAgentName(host);
   const readOwn = () =>
-    withFleets(deployment.operator, async (store) => (await store.read()).hosts.find((one) => one.host === name));
+    withFleets(deployment.operator, async (store) => (await store.readHostReports()).find((one) => one.host === name));
   const wasDrained = await liftDrain(deployment, host);
   const listStale = (workers: readonly WorkerProcess[] = []) =>
     workers.flatMap(({ pid = 0 }) => (earlier.pids.includes(pid) ? pid : []));
@@ -73,7 +73,7 @@ export async function resumeWorkers(deployment: Deployment, host: Host, earlier:
 export function liftDrain({ operator }: Deployment, host: Host): Promise<boolean> {
   const name = findAgentName(host);
   return withFleets(operator, async (store) => {
-    const isOurs = (await store.read()).hosts.some((one) => one.host === name && one.drain?.reason === REASON);
+    const isOurs = (await store.readHostReports()).some((one) => one.host === name && one.drain?.reason === REASON);
     if (isOurs) await store.drain([name], undefined);
     return isOurs;
   });

@@ -12,7 +12,7 @@ export function waitForFleetWorkers(context: Context, names: readonly string[], 
   const giveUpAt = performance.now() + waitMs;
   return withFleets(context, async (store) => {
     for (;;) {
-      const { hosts } = await store.read();
+      const hosts = await store.readHostReports();
       const busy = hosts.find(
         ({ host, agent, offlineWorkers = [] }) => names.includes(host) && (agent?.workers ?? offlineWorkers).length > 0,
       );

@@ -77,7 +77,8 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
   await store.revise(name, async (before) => {
     change = describeChange(before, spec) ?? describeRepeat(before, raw);
     if (change === undefined) return undefined;
-    if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, (await store.read()).hosts);
+    if (release?.needs !== undefined)
+      requireCompatibleHosts({ name, spec }, release.needs, await store.readHostReports());
     if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
     if (raw.dryRun === true) return undefined;
     if (release !== undefined && !isUploaded) await uploadRelease(store, release, clientTls(context.settings.tls).tls);

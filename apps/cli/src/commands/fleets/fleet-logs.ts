@@ -25,10 +25,10 @@ export async function fleetLogs(context: Context, name: string, raw: RawLogs): P
   /** The last warning, so that it is not repeated on each poll. */
   let lastWarning = '';
   return withFleets(context, async (store) => {
-    if (!(await store.read()).fleets.some((fleet) => fleet.name === name)) throw fleetNotFound(name);
+    if ((await store.find(name)) === undefined) throw fleetNotFound(name);
     const access = { token: await store.ensureToken(), tls };
     do {
-      const workers = listWorkers((await store.read()).hosts, name, raw);
+      const workers = listWorkers(await store.readHostReports(), name, raw);
       const problems = new Set(workers.length === 0 ? [describeNoWorkers(name, raw)] : []);
       for (const { worker, host, address } of workers) {
         const log = await readWorkerLog({ address, worker, from: offsets.get(worker), lines: raw.lines }, access).catch(

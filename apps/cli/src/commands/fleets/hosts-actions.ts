@@ -56,7 +56,7 @@ async function changeHosts(context: Context, names: readonly string[], drain: Ho
     for (const host of names) await output.show({ host, drain }, () => `${host}  ${text}`);
     const isAvailable = (host: HostReport) => host.agent !== undefined && !isDrained(host, Date.now());
     const hasFleets = hosts.some(({ host, agent }) => names.includes(host) && (agent?.workers.length ?? 0) > 0);
-    if (drain !== undefined && hasFleets && !(await store.read()).hosts.some(isAvailable)) {
+    if (drain !== undefined && hasFleets && !(await store.readHostReports()).some(isAvailable)) {
       output.note(
         'No other host can run fleet workers, so their tasks wait. Start an agent elsewhere. To stop idle workers here, scale their fleet to 0.',
       );

@@ -20,7 +20,7 @@ import { fleetNotFound } from './fleet-messages.ts';
 /** `reeve fleet list`. */
 export async function listFleets(context: Context): Promise<void> {
   const { output } = context;
-  const { fleets, hosts } = await withFleets(context, (store) => store.read());
+  const [fleets, hosts] = await withFleets(context, (store) => Promise.all([store.list(), store.readHostReports()]));
   if (output.format === 'json') {
     for (const fleet of fleets) await output.json(toFleetReport(fleet, hosts));
     return;
@@ -32,8 +32,7 @@ export async function listFleets(context: Context): Promise<void> {
 /** `reeve fleet get`. */
 export async function getFleet(context: Context, name: string): Promise<void> {
   const { output } = context;
-  const { fleets, hosts } = await withFleets(context, (store) => store.read());
-  const fleet = fleets.find((one) => one.name === name);
+  const [fleet, hosts] = await withFleets(context, (store) => Promise.all([store.find(name), store.readHostReports()]));
   if (fleet === undefined) throw fleetNotFound(name);
   const { record, state } = fleet;
   await output.show(

@@ -22,7 +22,7 @@ interface ReleaseArchive {
 
 /** Uploads a release to a few agents, from which the others download it. Skips agents that already have it. */
 export async function uploadRelease(fleets: Fleets, release: ReleaseArchive, tls: AgentAccess['tls']): Promise<void> {
-  const listAgents = async () => (await fleets.read()).hosts.flatMap(({ agent }) => agent ?? []);
+  const listAgents = async () => (await fleets.readHostReports()).flatMap(({ agent }) => agent ?? []);
   let agents = await listAgents();
   for (let tries = 0; agents.length === 0 && tries < AGENT_WAIT.tries; tries += 1)
     agents = await sleep(AGENT_WAIT.pauseMs).then(listAgents);

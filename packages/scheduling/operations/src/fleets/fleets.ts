@@ -46,10 +46,18 @@ export class Fleets {
     this.#store = new FleetStore(client, root);
   }
 
-  /** Reads the fleets, and the hosts that have an agent or planned workers, or are drained. */
-  async read(): Promise<{ readonly fleets: readonly Fleet[]; readonly hosts: readonly HostReport[] }> {
-    const [fleets, hosts] = await Promise.all([this.#store.fleets(), this.#store.hosts()]);
-    return { fleets, hosts };
+  list(): Promise<readonly Fleet[]> {
+    return this.#store.fleets();
+  }
+
+  /** Reads only this fleet, so that an unreadable record of another one does not fail the call. */
+  find(name: string): Promise<Fleet | undefined> {
+    return this.#store.fleet(name);
+  }
+
+  /** Reads the hosts that have an agent or planned workers, or are drained. */
+  readHostReports(): Promise<readonly HostReport[]> {
+    return this.#store.hosts();
   }
 
   /** Lists the hosts, also those whose workers run without an agent. */
@@ -82,7 +90,7 @@ export class Fleets {
   ): Promise<number | undefined> {
     let revision: number | undefined;
     await retryOnConflict(async () => {
-      const before = await this.#find(name);
+      const before = await this.#store.fleet(name);
       const next = await plan(before);
       const record = next && withRevision(before?.record, { ...next, at: Date.now() }, before?.state);
       revision = record && latestRevision(record).revision;
@@ -95,7 +103,7 @@ export class Fleets {
   async delete(name: string): Promise<boolean> {
     let fleet: StoredFleet | undefined;
     await retryOnConflict(async () => {
-      fleet = await this.#find(name);
+      fleet = await this.#store.fleet(name);
       return fleet === undefined ? 'written' : this.#store.remove(fleet);
     });
     return fleet !== undefined;
@@ -111,11 +119,6 @@ export class Fleets {
   /** Returns the bearer token that agents and workers require for releases and logs. Creates it if there is none. */
   ensureToken(): Promise<string> {
     return this.#store.ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));
-  }
-
-  /** The name is the user's text, and so must not become a path. */
-  async #find(name: string): Promise<StoredFleet | undefined> {
-    return (await this.#store.fleets()).find((fleet) => fleet.name === name);
   }
 }
 

@@ -46,8 +46,10 @@ export class FleetStore {
     return this.#fleets(await this.#names('fleets'));
   }
 
+  /** The name may be a user's text, so it becomes a path only if the folder lists it. */
   async fleet(name: string): Promise<StoredFleet | undefined> {
-    return (await this.#fleets([name]))[0];
+    const listed = (await this.#names('fleets')).filter((one) => one === name);
+    return (await this.#fleets(listed))[0];
   }
 
   /** Reads only the observed state of each fleet, by name. */

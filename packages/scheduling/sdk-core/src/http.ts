@@ -15,7 +15,7 @@ export { type BrowserTask, openTask, type RouteOptions, type TokenAccess } from 
 export type { HandlerDefaults, HostResults, SubmitOptions } from './options/submit-options.ts';
 export { ReeveError, type ReeveErrorCode, type ReeveFacts } from './reeve-error.ts';
 export type { FindQuery } from './results/find-task.ts';
-export type { CancelOptions, SignalOptions, SignalReceipt, TaskReport } from './results/task-handle.ts';
+export type { CancelOptions, SignalOptions, SignalReceipt, TaskReport, TokenOptions } from './results/task-handle.ts';
 export type {
   FinishedEvent,
   FollowedEvent,
@@ -30,9 +30,7 @@ export type {
   WaitEventOptions,
   WaitsEvent,
 } from './streams/stream-types.ts';
-export type { SubmitSignal } from './submit/signal-submitter.ts';
 export type { SubmitManyOptions } from './submit/submit-many.ts';
 export { newTaskId } from './submit/task-id.ts';
-export type { TaskRequest } from './submit/task-request.ts';
-export type { TokenOptions } from './tokens/token-options.ts';
+export type { SubmitSignal, TaskRequest } from './submit/task-request.ts';
 export { readTokenTaskId } from './tokens/token-text.ts';

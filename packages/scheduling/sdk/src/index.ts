@@ -86,6 +86,7 @@ export type {
   TaskHandle,
   TaskReport,
   TaskSteps,
+  TokenOptions,
 } from '@reeve/sdk-core/results/task-handle';
 export type { RateLimit } from '@reeve/sdk-core/settings/rate-settings';
 export type {
@@ -104,7 +105,6 @@ export type {
 } from '@reeve/sdk-core/streams/stream-types';
 export { checkTask } from '@reeve/sdk-core/submit/check-task';
 export type { SubmitContext, SubmitMiddleware } from '@reeve/sdk-core/submit/middleware';
-export type { SubmitSignal } from '@reeve/sdk-core/submit/signal-submitter';
 export type { SubmitManyOptions } from '@reeve/sdk-core/submit/submit-many';
 export * from '@reeve/sdk-core/submit/task-id';
 export type {
@@ -112,10 +112,10 @@ export type {
   HandlerRequest,
   SubmitCommandOptions,
   SubmitHandlerOptions,
+  SubmitSignal,
   TaskRequest,
 } from '@reeve/sdk-core/submit/task-request';
 export type { UniqueOptions, UniqueThen } from '@reeve/sdk-core/submit/unique-options';
-export type { TokenOptions } from '@reeve/sdk-core/tokens/token-options';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from '@reeve/sdk-core/waiting/membership-reader';
 export type { SlotShare } from '@reeve/sdk-core/waiting/slot-shares';
 export type { WatchOptions } from '@reeve/sdk-core/watch/change-feed';

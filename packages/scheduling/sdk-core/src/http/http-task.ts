@@ -18,6 +18,7 @@ import type {
   SignalOptions,
   SignalReceipt,
   TaskReport,
+  TokenOptions,
 } from '../results/task-handle.ts';
 import { unwrapResult } from '../results/task-result.ts';
 import { checkEventOptions, takeEventOptions } from '../streams/event-options.ts';
@@ -34,7 +35,6 @@ import type {
   WaitsEvent,
 } from '../streams/stream-types.ts';
 import { newTaskId } from '../submit/task-id.ts';
-import type { TokenOptions } from '../tokens/token-options.ts';
 import { decodeEvent, decodeReport, decodeResult } from '../values/stored-forms.ts';
 import { Deadline } from './deadline.ts';
 import { withFacts } from './failure.ts';

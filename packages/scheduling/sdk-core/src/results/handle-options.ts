@@ -1,7 +1,6 @@
 /* The options of the methods of a task handle, besides `signal` and `timeoutMs`. */
 import type { CallOptions } from '../connection/call.ts';
-import type { TokenOptions } from '../tokens/token-options.ts';
-import type { CancelOptions, RetryOptions, SignalOptions } from './task-handle.ts';
+import type { CancelOptions, RetryOptions, SignalOptions, TokenOptions } from './task-handle.ts';
 
 /** Fails to compile unless `names` has every option. */
 function listOwn<Options>(names: Record<Exclude<keyof Options, keyof CallOptions>, 0>) {

@@ -55,7 +55,7 @@ import { requireBoolean, shortText } from '../submit/argument-checks.ts';
 import type { Submitter } from '../submit/submitter.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 import { readTokenKey, sealToken } from '../tokens/task-token.ts';
-import { parseTokenOptions, type TokenOptions } from '../tokens/token-options.ts';
+import { parseTokenOptions } from '../tokens/token-options.ts';
 import { LargeValues, readPayload, withUploads } from '../values/large-values.ts';
 import { decodeEvent, decodeReport, decodeResult, decodeSteps, encodeSignalPayload } from '../values/stored-forms.ts';
 import { explainUnfinished } from '../waiting/explain-tasks.ts';
@@ -74,6 +74,7 @@ import type {
   TaskHandle,
   TaskReport,
   TaskSteps,
+  TokenOptions,
 } from './task-handle.ts';
 import { unknownTaskError, unwrapResult } from './task-result.ts';
 

@@ -2,6 +2,7 @@ import type { PlannedCall } from '@reeve/run-log';
 import type { TaskDescription } from '@reeve/task-store';
 import type { JournalEntry, OpenWait, ReceivedSignal, TaskId, TaskStatus, WaitReference } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
+import type { Duration } from '../options/submit-options.ts';
 import type {
   FollowedEvent,
   StateEventOptions,
@@ -13,7 +14,6 @@ import type {
   WaitEventOptions,
   WaitsEvent,
 } from '../streams/stream-types.ts';
-import type { TokenOptions } from '../tokens/token-options.ts';
 
 /** The full state of a task. */
 export interface TaskReport extends TaskDescription {
@@ -202,4 +202,18 @@ export interface ShareableTaskHandle<Result = unknown> extends TaskHandle<Result
    * const token = await task.createToken({ streams: ['answer'], signals: ['approve'], cancel: true, expires: '15m' });
    */
   createToken(options?: TokenOptions): Promise<string>;
+}
+
+/** What a task token allows, besides following the state, the published state and the result of its task. */
+export interface TokenOptions extends CallOptions {
+  /** Up to 16 streams that its holder may read. Default: none. */
+  readonly streams?: readonly string[] | undefined;
+  /** Up to 16 signals that its holder may send, and whose open waits it sees. Default: none. */
+  readonly signals?: readonly string[] | undefined;
+  /** Lets its holder cancel the task. */
+  readonly cancel?: boolean | undefined;
+  /** How long it is valid, up to 24 hours. Default: 15 minutes. */
+  readonly expires?: Duration | undefined;
+  /** The user that it is for. Recorded with the signals and the cancellation that it sends. */
+  readonly by?: string | undefined;
 }

@@ -1,45 +1,18 @@
 /* Turns a request into the task that a submit writes. */
 
 import { STORED_FORMS } from '@reeve/base/values';
-import type { UniqueTask } from '@reeve/task-store';
-import {
-  type LinkedTask,
-  parseTraceHeaders,
-  type TaskId,
-  type TaskSpec,
-  type TraceContext,
-  tagsWithin,
-} from '@reeve/tasks';
+import { parseTraceHeaders, type TaskId, type TaskSpec, type TraceContext, tagsWithin } from '@reeve/tasks';
 import type { InheritedOptions } from '../children/parent-options.ts';
 import { encodeSignalPayload } from '../values/stored-forms.ts';
 import { withWorkflowVersion } from '../workflows/workflow-version.ts';
-import type { Applicant } from './admission.ts';
-import type { GrantClaim } from './granted-submits.ts';
+import type { PreparedTask } from './prepared-task.ts';
 import { requireTrimmedNames } from './request-names.ts';
-import { type ParsedSignal, parseSubmitSignal, type SubmitSignal } from './signal-submitter.ts';
+import { parseSubmitSignal } from './signal-submitter.ts';
 import { takeRequest } from './take-request.ts';
 import { newTaskId, taskIdOf } from './task-id.ts';
+import type { SubmitSignal } from './task-request.ts';
 import { buildSpec, type TaskRequest } from './task-request.ts';
-import { parseUniqueThen, type UniqueThen } from './unique-options.ts';
-
-/**
- * A task to submit. A `made` id is generated, so no other task can have it. A `derived` one is that of a child, which is
- * retained while its parent may submit it again.
- */
-export interface PreparedTask extends LinkedTask, Applicant, Pick<UniqueTask, 'needsReceipt'> {
-  readonly id: 'given' | 'derived' | 'made';
-  readonly ifTaken: UniqueThen;
-  /** Once this is aborted, no write of the task begins. Unlike the signal of a call, it lets submits share a transaction. */
-  readonly abandoned?: AbortSignal;
-  /** Set if it may use a slot grant. */
-  readonly claim?: GrantClaim | undefined;
-  /** The signal that goes with it. Such a task is submitted alone. */
-  readonly sent?: ParsedSignal;
-  /** For a child, its counterparts from earlier runs of its parent. */
-  readonly replaces?: readonly TaskId[] | undefined;
-  /** How the spans of its attempts relate to the submit span. */
-  readonly spans?: TaskRequest['trace'];
-}
+import { parseUniqueThen } from './unique-options.ts';
 
 export type WritableSpec = { -readonly [K in keyof TaskSpec]: TaskSpec[K] };
 

@@ -2,7 +2,7 @@ import { markOnceAncestors, markReruns } from '@reeve/task-store';
 import type { Layout, NewTask, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import type { PreparedTask } from './build-task.ts';
+import type { PreparedTask } from './prepared-task.ts';
 import type { Placed } from './unique-submitter.ts';
 
 export function isRerun({ spec, replaces }: PreparedTask): boolean {

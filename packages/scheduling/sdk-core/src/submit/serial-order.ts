@@ -4,7 +4,7 @@ import { hasSerialKey, isSerialKey, type NewTask } from '@reeve/tasks';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { attemptEndedError } from '../results/task-result.ts';
-import type { PreparedTask } from './build-task.ts';
+import type { PreparedTask } from './prepared-task.ts';
 
 /** One try of an operation of `ReconnectingClient`. */
 interface Try {

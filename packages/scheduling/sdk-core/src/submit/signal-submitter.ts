@@ -8,24 +8,11 @@ import { requireKnownOptions } from '../options/known-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { findSender, parseSignal, toRefusal } from '../signals/signals.ts';
 import { invalid, shortText } from './argument-checks.ts';
-import type { PreparedTask } from './build-task.ts';
+import type { ParsedSignal, PreparedTask } from './prepared-task.ts';
+import type { SubmitSignal } from './task-request.ts';
 import { encodeTask } from './task-writer.ts';
 import { requireSignallable } from './unique-options.ts';
 import { CONTENTION, type OrderedCallOptions, type Placed, toSubscription } from './unique-submitter.ts';
-
-/** A signal for the task that holds the submit's `unique` key, or else for the new task. */
-export interface SubmitSignal {
-  readonly name: string;
-  /** A value of up to 64 KiB. */
-  readonly payload?: unknown;
-  /** Makes a repetition of the call send nothing. Default: the task's `id`. */
-  readonly id?: string;
-  /** The sender, for the audit log. */
-  readonly by?: string;
-}
-
-/** What `parseSubmitSignal` makes of the option. */
-export type ParsedSignal = Pick<SignalledSubmit, 'signal' | 'sender' | 'isRepeatable'>;
 
 /** A submit waits this long for a primary to pass on the signals that the last holder has left, and then overtakes them. */
 const FORWARD_WAIT_MS = 5_000;

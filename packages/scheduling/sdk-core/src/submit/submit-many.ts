@@ -3,8 +3,9 @@
 import { codeOf } from '@reeve/base';
 import { estimateJsonSize, hasSerialKey, type NewTask } from '@reeve/tasks';
 import { invalidArgument, quoteValue, withRequestIndex } from './argument-checks.ts';
-import { buildNewTask, type PreparedTask } from './build-task.ts';
+import { buildNewTask } from './build-task.ts';
 import { checkEncoding } from './check-task.ts';
+import type { PreparedTask } from './prepared-task.ts';
 import type { Submitter } from './submitter.ts';
 import type { TaskRequest } from './task-request.ts';
 import type { Placed } from './unique-submitter.ts';

@@ -43,7 +43,6 @@ import { parseRetain } from '../options/retain.ts';
 import type { SubmitOptions, TaskOptions } from '../options/submit-options.ts';
 import type { TemporalOptions } from '../options/temporal-types.ts';
 import { invalid, quoteValue, within } from './argument-checks.ts';
-import type { SubmitSignal } from './signal-submitter.ts';
 import { taskIdOf } from './task-id.ts';
 import { DATE_MS_MAX, toTimestamp } from './timestamp.ts';
 import { parseUnique } from './unique-options.ts';
@@ -383,4 +382,15 @@ function parseSensitive(paths: readonly string[] | undefined, work: Work): Pick<
       'Let the command read its secrets itself.',
     );
   return { sensitive };
+}
+
+/** A signal for the task that holds the submit's `unique` key, or else for the new task. */
+export interface SubmitSignal {
+  readonly name: string;
+  /** A value of up to 64 KiB. */
+  readonly payload?: unknown;
+  /** Makes a repetition of the call send nothing. Default: the task's `id`. */
+  readonly id?: string;
+  /** The sender, for the audit log. */
+  readonly by?: string;
 }

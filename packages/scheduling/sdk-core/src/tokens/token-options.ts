@@ -1,24 +1,9 @@
 import { findDurationAdvice, toDurationMs } from '@reeve/base';
 import { isSignalName, isStreamName, SIGNAL_NAME_RULE, STREAM_NAME_RULE } from '@reeve/tasks';
-import type { CallOptions } from '../connection/call.ts';
 import { takeOptions } from '../options/known-options.ts';
-import type { Duration } from '../options/submit-options.ts';
 import { TOKEN_OPTIONS } from '../results/handle-options.ts';
+import type { TokenOptions } from '../results/task-handle.ts';
 import { invalidArgument, quoteValue, requireBoolean, shortText } from '../submit/argument-checks.ts';
-
-/** What a task token allows, besides following the state, the published state and the result of its task. */
-export interface TokenOptions extends CallOptions {
-  /** Up to 16 streams that its holder may read. Default: none. */
-  readonly streams?: readonly string[] | undefined;
-  /** Up to 16 signals that its holder may send, and whose open waits it sees. Default: none. */
-  readonly signals?: readonly string[] | undefined;
-  /** Lets its holder cancel the task. */
-  readonly cancel?: boolean | undefined;
-  /** How long it is valid, up to 24 hours. Default: 15 minutes. */
-  readonly expires?: Duration | undefined;
-  /** The user that it is for. Recorded with the signals and the cancellation that it sends. */
-  readonly by?: string | undefined;
-}
 
 /** The validated options of a token. */
 export interface TokenGrant {

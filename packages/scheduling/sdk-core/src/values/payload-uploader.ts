@@ -12,7 +12,7 @@ import {
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
-import type { PreparedTask } from '../submit/build-task.ts';
+import type { PreparedTask } from '../submit/prepared-task.ts';
 import { encodeTask } from '../submit/task-writer.ts';
 import { LargeValues, withUploads } from './large-values.ts';
 

@@ -63,7 +63,7 @@ Every write is synced to disk before it is acknowledged.
 Without a name, it runs everyday workloads on Reeve and on BullMQ in turn, and prints Markdown tables. --bullmq is where BullMQ is
 installed (default: tmp/bullmq). --checkout measures other built checkouts of Reeve, in turn. The engines with three coordinators
 are compared with a Redis that has two replicas. init runs the configuration of "reeve init", and init-serve runs it with "reeve serve".
-The workloads of lone tasks also run on the floor: processes that only pass messages and sync them.
+The workloads of lone tasks also run on two floors: processes that only pass messages and sync them, and bare writes to the coordinator.
 
 growth measures how costs grow along one dimension at a time: ${dimensionNames.join(', ')}.
 

@@ -158,7 +158,7 @@ describe('a paused queue', () => {
     await page.getByText('Invalid duration "soon"').waitFor();
     await page.getByLabel(/^Duration, such as/).fill('90s');
     await page.keyboard.press('Enter');
-    await page.getByText('Latency threshold for queue mail set to 90s.').waitFor();
+    await page.getByText('Latency threshold for queue mail set to 1m30s.').waitFor();
     await page.getByText('1 min 30 s').waitFor();
     await page.close();
   });

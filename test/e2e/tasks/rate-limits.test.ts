@@ -46,7 +46,7 @@ test('RetryAfter holds its key until an operator releases it', async () => {
   await waitsFor(deferred, 'not_due', /^deferred by its handler/);
   const held = await reeve.submit('defer', {}, { keys: ['api:a'] });
   await (await reeve.submit('defer', {}, { keys: ['api:b'] })).result();
-  await waitsFor(held, 'key_held', /^key api:a is held .*: next start in (59|60) min$/);
+  await waitsFor(held, 'key_held', /^key api:a is held .*: next start in (59 min( \d+ s)?|1 h)$/);
   expect((await run('keys release api:a')).stdout).toBe('api:a  released\n');
   await held.result();
   await deferred.cancel();
@@ -56,7 +56,7 @@ test('an open circuit breaker is explained everywhere, and can be closed', async
   expect((await run('breakers set key down --failures 2 --backoff 1h')).stdout).toBe('down  circuit breaker set\n');
   const options = { keys: ['down:a'], retries: 0, backoffMs: 1 };
   const tasks = await Promise.all([1, 2].map(() => reeve.submit('down', {}, options)));
-  const message = /^circuit breaker of key down:a is open: next probe in (59|60) min$/;
+  const message = /^circuit breaker of key down:a is open: next probe in (59 min( \d+ s)?|1 h)$/;
   for (const task of tasks) await waitsFor(task, 'breaker_open', message);
   expect((await run('status')).stdout).toMatch(/The circuit breaker of key down:a is open/);
   expect(await web.ask('/breakers')).toMatchObject({ breakers: [{ name: 'down', open: [{ name: 'down:a' }] }] });
@@ -75,7 +75,7 @@ test('the rate limit of a queue is explained everywhere, and can be removed over
   expect((await run('queues set mail --rate 1/h')).stdout).toBe('mail  updated: 1/h, burst 1\n');
   await (await reeve.submit('defer', {}, { queue: 'mail' })).result();
   const second = await reeve.submit('defer', {}, { queue: 'mail' });
-  const message = /^rate limit of queue mail: next start in (58|59|60) min$/;
+  const message = /^rate limit of queue mail: next start in (5[89] min( \d+ s)?|1 h)$/;
   await waitsFor(second, 'queue_rate_limited', message);
   const reason = { code: 'queue_rate_limited', message: expect.stringMatching(message), tasks: 1 };
   expect((await reeve.status()).reasons).toContainEqual(reason);
@@ -93,7 +93,7 @@ test('a key pays the cost of its tasks, and its own limit outlives that of its f
   await reeve.rates.set({ key: 'llm' }, '5/s');
   const own = { kind: 'key', name: 'llm:a/b', rate: '100/d', limit: 100, periodMs: 86_400_000, burst: 100 };
   const path = `/rates/key/${encodeURIComponent(own.name)}`;
-  expect(await web.ask(path, { rate: '100/day', burst: 100 }, 'PUT')).toEqual(own);
+  expect(await web.ask(path, { rate: '100/day', burst: 100 }, 'PUT')).toEqual({ ...own, revision: expect.any(String) });
   expect([await reeve.rates.remove({ key: 'llm' }), await reeve.rates.remove({ key: 'llm' })]).toEqual([true, false]);
   expect(await reeve.rates.list()).toEqual([own]);
   expect(await run('submit defer -p {} --key llm:a/b --cost llm=99 --wait')).toMatchObject({ code: 0 });

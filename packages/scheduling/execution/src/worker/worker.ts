@@ -4,7 +4,7 @@ import { type AttemptResult, wasInterrupted } from '@reeve/attempts/attempt/atte
 import type { AttemptRequests } from '@reeve/attempts/attempt/attempt-spec';
 import { type Backoff, codeOf, deferred, type Logger, messageOf } from '@reeve/base';
 import { retry, withTimeout } from '@reeve/base/async';
-import { type Client, createClient } from '@reeve/client';
+import { type Client, createClient, endSession, type SessionKey } from '@reeve/client';
 import { retryStart } from '@reeve/client/retry-start';
 import {
   BlobWaits,
@@ -173,15 +173,13 @@ class Worker implements RunningWorker {
     return this.#stopped;
   }
 
-  async #open(): Promise<void> {
+  /** @param unclosed an earlier session, which keeps its registration and its tasks until it ends */
+  async #open(unclosed?: SessionKey): Promise<void> {
     const { connect: servers, auth, tls, sessionTimeoutMs, root, name } = this.#settings;
-    const secure = tls === undefined ? {} : { tls };
+    const options = { servers, auth, ...(tls && { tls }), sessionTimeoutMs };
     const access = new AccessRules();
     const client = createClient({
-      servers,
-      auth,
-      ...secure,
-      sessionTimeoutMs,
+      ...options,
       logger: this.#logger,
       aclOf: access.aclOf,
       writeLimit: toWriteLimit(root),
@@ -189,6 +187,8 @@ class Worker implements RunningWorker {
     this.#client = client;
     try {
       await client.connected();
+      // If this fails, that session still expires.
+      if (unclosed !== undefined) await endSession(options, unclosed).catch(() => undefined);
       const layout = new Layout(root);
       await createRoot(client, layout);
       await access.follow(client, root);
@@ -243,9 +243,11 @@ class Worker implements RunningWorker {
     this.#session = undefined;
     await this.#pool.abortAll('session_lost');
     await this.#children?.close();
+    // A disconnected client cannot close its session, and a coordinator that restarts gives each session a full timeout.
+    const unclosed = lost.state === 'suspended' ? lost.sessionKey : undefined;
     lost.close().catch(() => undefined);
     // Rejects only when the worker is stopped.
-    await retry(() => this.#open(), {
+    await retry(() => this.#open(unclosed), {
       backoff: reconnectBackoff,
       signal: this.#stopping.signal,
       onError: (error, { waitMs }) => this.#logRegistrationFailure(error, waitMs),

@@ -55,6 +55,7 @@ export class Znode implements ZnodeView {
 
   set mzxid(value: number) {
     this.#store.extensions.setDouble(this.#store.ensureExtension(this.id), EXTENSION.mzxid, value);
+    this.#store.noteChange(this.id);
   }
 
   get mtimeMs(): number {
@@ -74,6 +75,7 @@ export class Znode implements ZnodeView {
 
   set pzxid(value: number) {
     this.#store.extensions.setDouble(this.#store.ensureExtension(this.id), EXTENSION.pzxid, value);
+    this.#store.noteChange(this.id);
   }
 
   get version(): number {
@@ -196,8 +198,11 @@ export class Znode implements ZnodeView {
 
   /** Like `writeChildNames`, for the children whose data or list of children has changed at or after a zxid, except the known ones. */
   writeChangedChildNames(writer: Writer, sinceZxid: number, known?: KnownChildren): void {
+    const { base, extensions } = this.#store;
+    const extension = this.#extension();
+    const isUnchanged = extension === 0 || extensions.double(extension, EXTENSION.childChangeZxid) < sinceZxid;
+    if (isUnchanged && known === undefined) return writer.int(0);
     const changed: ZnodeId[] = [];
-    const { base } = this.#store;
     for (let id = this.#getWord(EXTENSION.firstChild); id !== 0; id = base.int(id, BASE.next)) {
       const child = new Znode(this.#store, id);
       if (known?.mark(computeFingerprint(this.#store.nameView(id), child.mzxid))) continue;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { SnapshotLoader, Tree, takeSnapshot } from '@reeve/tree';
-import { Writer } from '@reeve/wire';
+import { Reader, ustring, vector, Writer } from '@reeve/wire';
 import * as fc from 'fast-check';
 import { anyWrite, type Step, step } from './arbitrary.ts';
 import { contents, create, replay, setData, Workbench } from './requests.ts';
@@ -80,6 +80,30 @@ describe('snapshot', () => {
         },
       ),
       { numRuns: 300 },
+    );
+  });
+
+  test('lists the same children as changed since a zxid as their stats show, like the tree that it was taken of', async () => {
+    const listChanged = (tree: Tree, path: string, since: number) => {
+      const writer = new Writer();
+      tree.get(path)?.writeChangedChildNames(writer, since);
+      return vector(ustring).decode(new Reader().reset(writer.take()));
+    };
+    await fc.assert(
+      fc.property(happenings(40), fc.nat({ max: 40 }), (history, age) => {
+        const bench = new Workbench();
+        for (const what of history) play(bench, what);
+        const since = bench.log.at(-1 - age)?.zxid ?? 0;
+        for (const tree of [bench.tree, load(takeSnapshot(bench.tree).slices)]) {
+          for (const parent of tree.znodes()) {
+            const changed = tree
+              .znodes()
+              .filter(({ parentId, mzxid, pzxid }) => parentId === parent.id && Math.max(mzxid, pzxid) >= since)
+              .map((child) => tree.path(child).split('/').at(-1));
+            expect(listChanged(tree, tree.path(parent), since).toSorted()).toEqual(changed.toArray().sort());
+          }
+        }
+      }),
     );
   });
 

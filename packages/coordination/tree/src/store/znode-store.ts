@@ -47,7 +47,9 @@ export const EXTENSION = {
   list: 11,
   /** The footprint of all descendants. */
   descendantBytes: 6,
-  words: 14,
+  /** No child has a later `mzxid` or `pzxid`. */
+  childChangeZxid: 7,
+  words: 16,
 } as const;
 
 /** A znode's records and index entry, averaged over znodes with and without an extension. */
@@ -278,6 +280,7 @@ export class ZnodeStore {
     const parentExtension = this.ensureExtension(parent);
     extensions.setInt(parentExtension, EXTENSION.childCount, extensions.int(parentExtension, EXTENSION.childCount) + 1);
     this.#growAncestors(id, this.footprint(id));
+    this.noteChange(id);
     const first = extensions.int(parentExtension, EXTENSION.firstChild);
     if (first === 0) {
       extensions.setInt(parentExtension, EXTENSION.firstChild, id);
@@ -288,6 +291,21 @@ export class ZnodeStore {
     base.setInt(last, BASE.next, id);
     base.setInt(id, BASE.previous, last);
     base.setInt(first, BASE.previous, id);
+  }
+
+  /** Call it after a znode's `mzxid` or `pzxid` has changed. */
+  noteChange(id: ZnodeId): void {
+    const { base, extensions } = this;
+    const parent = this.parent(id);
+    if (parent === 0) return;
+    const own = this.extension(id);
+    const zxid =
+      own === 0
+        ? base.double(id, BASE.czxid)
+        : Math.max(extensions.double(own, EXTENSION.mzxid), extensions.double(own, EXTENSION.pzxid));
+    const above = this.extension(parent);
+    if (zxid > extensions.double(above, EXTENSION.childChangeZxid))
+      extensions.setDouble(above, EXTENSION.childChangeZxid, zxid);
   }
 
   /** Adds the root, or a znode whose parent `adopt` sets later. */

@@ -1,8 +1,8 @@
 import { sleep } from '@reeve/base/timers';
 import { SLICE_HEAD_BYTES, writeSliceHead } from './snapshot-format.ts';
 
-/** The fraction of time spent serializing a background snapshot. */
-const TIME_FRACTION = 0.1;
+/** The fraction of time spent serializing a background snapshot, if other work takes all the rest, and if there is none. */
+const TIME_FRACTION = { busy: 0.1, idle: 0.6 } as const;
 const CHUNK_MS_MIN = 1;
 const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -29,8 +29,8 @@ export interface SnapshotChunk {
 }
 
 /**
- * Yields a snapshot's slices in chunks. In the background, serialization takes about a tenth of the time, in addition
- * to the time that the consumer spends on each chunk.
+ * Yields a snapshot's slices in chunks. In the background, serialization takes a tenth of the time of a busy process, and
+ * more of an idle one, because a crash before its end means a longer replay.
  *
  * @throws the abort reason of `signal`
  */
@@ -42,7 +42,7 @@ export async function* snapshotChunks(
   for (let chunk = chunker.next(); chunk.slices.length > 0; chunk = chunker.next()) {
     yield chunk;
     if (pace === 'foreground') signal.throwIfAborted();
-    else await sleep(chunker.pauseMs, { signal });
+    else await chunker.pause(signal);
   }
 }
 
@@ -53,22 +53,26 @@ export async function* snapshotChunks(
 class Chunker {
   readonly #slices: Iterator<Buffer>;
   #endedMs = performance.now();
-  #tookMs = 0;
+  #pauseMs = 0;
+  /** How much of the last pause the event loop spent on other work. */
+  #utilization = 1;
 
   constructor(slices: Iterable<Buffer>) {
     this.#slices = slices[Symbol.iterator]();
   }
 
-  /** How long to yield before the next chunk. */
-  get pauseMs(): number {
-    return this.#tookMs * (1 / TIME_FRACTION - 1);
+  /** Yields to other work before the next chunk. */
+  async pause(signal: AbortSignal): Promise<void> {
+    const before = performance.eventLoopUtilization();
+    await sleep(this.#pauseMs, { signal });
+    this.#utilization = performance.eventLoopUtilization(before).utilization;
   }
 
   /** Returns the next chunk. It has no slices at the end. */
   next(): SnapshotChunk {
     const startedMs = performance.now();
-    const lateMs = startedMs - this.#endedMs - this.pauseMs;
-    const untilMs = startedMs + Math.max(CHUNK_MS_MIN, lateMs * TIME_FRACTION);
+    const lateMs = startedMs - this.#endedMs - this.#pauseMs;
+    const untilMs = startedMs + Math.max(CHUNK_MS_MIN, lateMs * TIME_FRACTION.busy);
     const slices: Buffer[] = [];
     let length = 0;
     while (length === 0 || (length < CHUNK_BYTES_MAX && performance.now() < untilMs)) {
@@ -84,7 +88,12 @@ class Chunker {
       at += SLICE_HEAD_BYTES + slice.copy(bytes, at + SLICE_HEAD_BYTES);
     }
     this.#endedMs = performance.now();
-    this.#tookMs = this.#endedMs - startedMs;
+    this.#pauseMs = computePauseMs(this.#endedMs - startedMs, this.#utilization);
     return { bytes, slices };
   }
+}
+
+function computePauseMs(tookMs: number, utilization: number): number {
+  const periods = utilization / TIME_FRACTION.busy + (1 - utilization) / TIME_FRACTION.idle;
+  return tookMs * (periods - 1);
 }

@@ -24,7 +24,7 @@ export interface StorageSettings {
   readonly segmentBytesMax: number;
   /** The entries between snapshots. A snapshot also waits until the log has grown by the size of the previous one. */
   readonly snapshotEntries: number;
-  /** The log bytes between snapshots, or half the size of the previous one if that is more. Default: 256 MiB. */
+  /** The log bytes between snapshots, or half the size of the previous one if that is more. Default: 128 MiB. */
   readonly snapshotLogBytes?: number;
   /** A snapshot is also due once the obsolete data exceeds both this and the live data. Default: 64 MiB. */
   readonly obsoleteBytesMin?: number;

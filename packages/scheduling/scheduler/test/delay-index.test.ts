@@ -65,7 +65,8 @@ test.each([1, 2, 3])('DelayIndex agrees with a map, and its pages stay complete 
   expect([...index.listIds()].sort()).toEqual([...entries.keys()].sort());
   const restarted = new DelayIndex(AHEAD_MS);
   const pages = [...model.pages.values()] as IndexPage[];
-  for (const page of pages) restarted.addUnchecked(page, []);
+  for (const [at, page] of pages.entries()) restarted.addUnchecked(`${at}`, page, []);
+  expect(restarted.unstored).toBe(0);
   expect([...entries.keys()].map((taskId) => restarted.take(taskId)?.dueAt)).toEqual(
     [...entries.values()].map(({ dueAt }) => dueAt),
   );

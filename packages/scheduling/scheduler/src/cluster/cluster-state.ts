@@ -187,8 +187,8 @@ export class ClusterState {
 
   /** Applies a page of the delay index before the buckets are listed, which checks its rows. */
   addPage(name: string, page: IndexPage | undefined): void {
-    if (page !== undefined) this.index.addUnchecked(page, this.#buckets);
-    this.index.markStored(name, page);
+    if (page === undefined) this.index.markStored(name, page);
+    else this.index.addUnchecked(name, page, this.#buckets);
   }
 
   /** Applies a page of the delay index while no event is missing. */

@@ -132,23 +132,24 @@ export class DelayIndex {
   keepConfirmed(bucket: number, checked: CheckedRows | undefined): void {
     const table = this.#tables[bucket] as RowTable;
     for (let at = table.size - 1; at >= 0; at -= 1) {
-      const sent = checked?.rows.find(table.words, at * ROW_WORDS) ?? -1;
-      if (checked?.found[sent] !== 1 || !checked.rows.isSameVersion(sent, table.words, at * ROW_WORDS))
-        this.#remove(table, at);
+      const sent = checked?.rows.findVersion(table.words, at * ROW_WORDS) ?? -1;
+      if (checked?.found[sent] !== 1) this.#remove(table, at);
     }
   }
 
-  /** Adds the rows of a page, except those of tasks that the master holds otherwise. A listing of every bucket must follow. */
-  addUnchecked({ queues, words }: IndexPage, loaded: readonly ReadonlyMap<TaskId, unknown>[]): void {
+  /** Adds a page and its rows, except those of tasks that the master holds otherwise. A listing of every bucket must follow. */
+  addUnchecked(name: string, page: IndexPage, loaded: readonly ReadonlyMap<TaskId, unknown>[]): void {
+    const { queues, words } = page;
+    const tag = this.pages.add(name, countRows(page));
     for (let start = 0; start < words.length; start += ROW_WORDS) {
       const bucket = findBucket(words, start);
       const table = this.#tables[bucket] as RowTable;
       const at = table.find(words, start);
-      if (at >= 0 && table.isSameVersion(at, words, start)) continue;
       if (at < 0 && loaded[bucket]?.size && loaded[bucket].has(readIdWords(words, start))) continue;
       // Pages are read oldest first.
       if (at >= 0) this.#remove(table, at);
-      this.#add(words, start, queues[words[start + ROW.queueAndPage] as number] as string);
+      const queue = queues[words[start + ROW.queueAndPage] as number] as string;
+      if (this.#add(words, start, queue)) this.#markStored(table, table.size - 1, tag);
     }
   }
 
@@ -158,12 +159,15 @@ export class DelayIndex {
     if (page === undefined) return;
     for (let start = 0; start < page.words.length; start += ROW_WORDS) {
       const table = this.#tables[findBucket(page.words, start)] as RowTable;
-      const at = table.find(page.words, start);
-      if (at < 0 || !table.isSameVersion(at, page.words, start)) continue;
-      table.words[at * ROW_WORDS + ROW.queueAndPage] = (tag << QUEUE_BITS) | findQueueNumber(table, at);
-      if (at >= table.stored) this.#stored += 1;
-      table.markStored(at);
+      const at = table.findVersion(page.words, start);
+      if (at >= 0) this.#markStored(table, at, tag);
     }
+  }
+
+  #markStored(table: RowTable, at: number, tag: number): void {
+    table.words[at * ROW_WORDS + ROW.queueAndPage] = (tag << QUEUE_BITS) | findQueueNumber(table, at);
+    if (at >= table.stored) this.#stored += 1;
+    table.markStored(at);
   }
 
   /** Returns a page of the rows that no page stores. */

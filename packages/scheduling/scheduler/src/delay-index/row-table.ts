@@ -43,11 +43,18 @@ export class RowTable {
     return toPosition(this.#slots[this.#findSlot(source, start)] as number);
   }
 
-  /** Whether a row has the same fingerprint as the row at `start`. */
-  isSameVersion(at: number, source: Int32Array, start: number): boolean {
-    const own = at * ROW_WORDS + ROW.fingerprint;
-    const other = start + ROW.fingerprint;
-    return this.words[own] === source[other] && this.words[own + 1] === source[other + 1];
+  /** Like `find`, if that row also has the same fingerprint. */
+  findVersion(source: Int32Array, start: number): number {
+    // In a copy of the table, most rows are still in the same place.
+    if (start < this.size * ROW_WORDS && this.#isSameVersion(start, source, start)) return start / ROW_WORDS;
+    const at = this.find(source, start);
+    return at >= 0 && this.#isSameVersion(at * ROW_WORDS, source, start) ? at : -1;
+  }
+
+  #isSameVersion(own: number, source: Int32Array, start: number): boolean {
+    for (let word = ROW.dueAtS - 1; word >= 0; word -= 1)
+      if (this.words[own + word] !== source[start + word]) return false;
+    return true;
   }
 
   /** Copies the row at `start`, whose id must be new. Returns its position. */

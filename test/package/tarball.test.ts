@@ -8,6 +8,8 @@ import { importCsv, installExample, readOutbox } from './saas-example.ts';
 
 jest.setTimeout(120_000);
 
+const REEVE = 'node_modules/.bin/reeve';
+
 const entries = [
   'reeve',
   'reeve/handlers',
@@ -25,8 +27,7 @@ describe('the tarball, installed by npm into an empty directory,', () => {
   const user = new Installation();
 
   beforeAll(async () => {
-    const compilers = ['typescript@7.1.2', 'typescript-5@npm:typescript@5.9.3'];
-    await user.install(await pack(), ...compilers);
+    await user.install(await pack());
     user.write('tsconfig.json', '{ "compilerOptions": { "experimentalDecorators": true } }');
     user.write(
       'handlers.ts',
@@ -65,7 +66,7 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
     // The command creates the database before it connects, so it needs no coordinator.
     const connect = `127.0.0.1:${await freePort()}`;
     const words = ['history', '--data-dir', 'own-history', '--port', '0', '--connect', connect];
-    const history = await user.start(['node_modules/.bin/reeve', ...words]);
+    const history = await user.start([REEVE, ...words]);
     const files = ['history.db', 'history.db-wal'].map((name) => join(user.directory, 'own-history', name));
     const hasTables = (file: string) => existsSync(file) && readFileSync(file, 'latin1').includes('reeve_runs');
     await eventually(() => files.some(hasTables), {
@@ -76,31 +77,19 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
   });
 
   test('runs a handler in TypeScript', async () => {
-    const printed = await user.succeed(
-      'npx',
-      'reeve',
-      'submit',
-      '--wait',
-      '--json',
-      'resize',
-      '--payload',
-      '{"width":20}',
-    );
+    const printed = await user.succeed(REEVE, 'submit', '--wait', '--json', 'resize', '--payload', '{"width":20}');
     expect(JSON.parse(printed)).toMatchObject({ status: { outcome: 'succeeded', result: { width: 120, attempt: 1 } } });
   });
 
   test('validates a config value against its schema', async () => {
-    await user.succeed('npx', 'reeve', 'config', 'set', 'limits/customer/atOnce=2');
-    const invalid = await user.run('npx', 'reeve', 'config', 'set', 'limits/customer/atOnce=many', '--json');
-    // npx may print its own warnings first.
-    expect(JSON.parse(invalid.stderr.slice(invalid.stderr.indexOf('{')))).toMatchObject({
-      error: { code: 'value_invalid' },
-    });
+    await user.succeed(REEVE, 'config', 'set', 'limits/customer/atOnce=2');
+    const invalid = await user.run(REEVE, 'config', 'set', 'limits/customer/atOnce=many', '--json');
+    expect(JSON.parse(invalid.stderr)).toMatchObject({ error: { code: 'value_invalid' } });
   });
 
   test('names the command that installs an optional library', async () => {
     const words = ['outbox', 'run', 'shop', '--database', 'mysql://127.0.0.1:1/shop'];
-    const { code, stderr } = await user.run('node_modules/.bin/reeve', ...words);
+    const { code, stderr } = await user.run(REEVE, ...words);
     expect([code !== 0, stderr]).toEqual([true, expect.stringContaining('npm install mysql2')]);
   });
 
@@ -187,13 +176,14 @@ void entry0.connect({ conect: 'a typing error' });
         '--moduleResolution',
         resolution,
       ];
-      const { code, stdout } = await user.run('node', `node_modules/${compiler}/bin/tsc`, ...options, ...files);
+      const tsc = join(ROOT, 'node_modules', compiler, 'bin/tsc');
+      const { code, stdout } = await user.run('node', tsc, ...options, ...files);
       expect({ code, stdout }).toEqual({ code: 0, stdout: '' });
     });
   });
 
   test('reports its version and includes the licences of bundled libraries', async () => {
-    expect(await user.succeed('npx', 'reeve', '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
+    expect(await user.succeed(REEVE, '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
     expect(await user.succeed('cat', 'node_modules/reeve/dist/THIRD-PARTY-LICENSES.txt')).toContain('preact');
   });
 });
@@ -215,7 +205,7 @@ describe('examples/saas, with the tarball installed into a copy,', () => {
 
     const task = await importCsv(api, 'email;name\r\nada@example.com;Ada\r\nbob;Bob\r\ncy@example.com;Cy\r\n');
     expect(task).toMatchObject({ state: 'succeeded', result: { imported: 2, invalidRows: [2] } });
-    await project.succeed('node_modules/.bin/reeve', 'schedules', 'run', 'nightly-report');
+    await project.succeed(REEVE, 'schedules', 'run', 'nightly-report');
     const isReported = () => readOutbox(project).includes('Users: 2');
     await eventually(isReported, { what: 'the report is sent', deadlineMs: 60_000 });
     expect(await server.stop(30_000)).toMatchObject({ code: 0 });
@@ -263,7 +253,7 @@ describe('the files of the tarball', () => {
 });
 
 test('package.json passes publint', async () => {
-  const publint = new TestProcess(['node_modules/.bin/publint', '--strict', '--pack', 'npm'], { cwd: ROOT });
+  const publint = new TestProcess(['node_modules/.bin/publint', '--strict', await pack()], { cwd: ROOT });
   await publint.exited;
   expect(publint.stdout).toContain('All good!');
 });

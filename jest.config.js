@@ -47,8 +47,8 @@ const RETIMED_PLANS = 'test/simulation/fixed-bugs-retimed.test.ts';
 /** Floods an ensemble whose links are slow. It needs both cores, so it runs alone. */
 const SLOW_LINKS = 'test/e2e/replication/slow-links.soak.test.ts';
 
-/** Slow installations: with pnpm, from git, and with the Dockerfile. */
-const INSTALLERS = ['test/package/other-ways.test.ts', 'test/package/container.test.ts'];
+/** Slow installations: with pnpm, from git, with the Dockerfile, and beside NestJS and Jest. */
+const INSTALLERS = ['other-ways', 'container', 'jest'].map((name) => `test/package/${name}.test.ts`);
 
 /** Needs a registry that serves signatures, so it has its own stage. */
 const PNPM_GIT = 'test/package/pnpm-git.test.ts';
@@ -117,7 +117,7 @@ const DETAILS = Object.entries({
       'access/rights-pages',
       'sensitive-details',
     ],
-    ...['pages/finding-pages', 'problem-pages', 'access/tls-sign-in'],
+    ...['api-examples', 'pages/finding-pages', 'problem-pages', 'access/tls-sign-in'],
   ],
   'e2e/coordinator': ['backup', 'membership', 'memory-full', 'migrate-tasks', 'restore-ensemble'],
   'e2e/deployment': [

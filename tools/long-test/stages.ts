@@ -73,7 +73,7 @@ export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
     },
     {
       name: 'installers',
-      description: 'Installation with pnpm, with npm from a git URL, and by the Dockerfile',
+      description: 'Installation with pnpm, with npm from a git URL, by the Dockerfile, and beside NestJS and Jest',
       commands: [jest('--selectProjects', 'installers')],
     },
     {

@@ -1,6 +1,6 @@
-import { expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
-import { durableHandler } from '@reeve/sdk';
+import { durableHandler, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { type RunDurableOptions, runHandler, startReeve } from '../../src/testing.ts';
 
@@ -41,25 +41,40 @@ test.each<[string, RunDurableOptions['signals'], number[], number]>([
   expect([result, rejectedSignals.length]).toEqual([paid, rejected]);
 });
 
+let quotes: number[] = [];
+const quote = () => quotes.shift();
+const order = (cents: unknown) => (cents === 100 ? Promise.reject(new Error('sold out')) : cents);
+const buy = durableHandler({
+  run: async (_: null, { step, waitForSignal }) => {
+    const cents = await step('quote', quote, { undo: () => {} });
+    await waitForSignal('review', { signals: ['approve'], timeout: '1h' });
+    return step('order', () => order(cents), { repeatable: true });
+  },
+});
+
+const decide = durableHandler({
+  run: async (_: null, { race, waitForSignal }) => {
+    const [approval, withdrawal] = [waitForSignal('approve'), waitForSignal('withdraw')];
+    const first = await race([approval, withdrawal]);
+    return [first?.name, (await withdrawal)?.payload];
+  },
+});
+
+let reeve: Reeve;
+
+beforeAll(async () => {
+  const started = await startReeve({ handlers: { buy, quote, order, decide }, onError: () => {} });
+  atTestEnd(started.stop);
+  reeve = started.reeve;
+});
+
 test.each([
   ['durable function', {}],
   ['durable function', { fresh: true }],
   ['workflow', { from: 'quote' }],
   ['workflow', { fresh: true }],
 ])('an old link does not approve the new quote of a %s that is retried with %j', async (kind, flags) => {
-  const quotes = [100, 900];
-  const quote = () => quotes.shift();
-  const order = (cents: unknown) => (cents === 100 ? Promise.reject(new Error('sold out')) : cents);
-  const buy = durableHandler({
-    run: async (_: null, { step, waitForSignal }) => {
-      const cents = await step('quote', quote, { undo: () => {} });
-      await waitForSignal('review', { signals: ['approve'], timeout: '1h' });
-      return step('order', () => order(cents), { repeatable: true });
-    },
-  });
-  const started = await startReeve({ handlers: { buy, quote, order }, onError: () => {} });
-  atTestEnd(() => started.stop());
-  const { reeve } = started;
+  quotes = [100, 900];
   const steps = {
     quote: { task: { handler: 'quote' } },
     review: { after: 'quote', signal: 'approve' },
@@ -86,28 +101,18 @@ test.each([
   expect([await click({ wait: second }), await task.result()]).toEqual(['sent', 900]);
 });
 
-const decide = durableHandler({
-  run: async (_: null, { race, waitForSignal }) => {
-    const [approval, withdrawal] = [waitForSignal('approve'), waitForSignal('withdraw')];
-    const first = await race([approval, withdrawal]);
-    return [first?.name, (await withdrawal)?.payload];
-  },
-});
-
 test('the waits of one race accept one answer, also while no worker runs the handler', async () => {
-  const started = await startReeve({ handlers: { decide } });
-  atTestEnd(() => started.stop());
-  const task = await started.reeve.submit('decide');
+  const task = await reeve.submit('decide');
   const awaitWaits = (count: number) =>
     eventually(async () => (await task.describe()).waits?.length === count, { what: `${count} open waits` });
   const answer = (wait: string, payload: unknown) =>
     task.sendSignal(wait, payload, { wait }).then(() => 'sent', codeOf);
-  await eventually(async () => (await started.reeve.tasks.count({ phase: 'sleeping' })) === 1, {
+  await eventually(async () => (await reeve.tasks.count({ phase: 'sleeping' })) === 1, {
     what: 'the suspension',
   });
-  await started.reeve.queues.pause('default');
+  await reeve.queues.pause('default');
   expect([await answer('approve', 1), await answer('withdraw', 2)]).toEqual(['sent', 'wait_closed']);
-  await started.reeve.queues.resume('default');
+  await reeve.queues.resume('default');
   await awaitWaits(1);
   expect([await answer('withdraw', 3), await task.result()]).toEqual(['sent', ['approve', 3]]);
 }, 30_000);

@@ -1,6 +1,5 @@
 import type { Reeve } from '@reeve/sdk';
 import { type IndexFilter, searchedSince, type TaskIndex } from '@reeve/task-index';
-import type { DetachedChanges } from './api/detached-changes.ts';
 import type { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import type { ReplayCache } from './api/idempotency/replay-cache.ts';
 import type { Overview } from './api/schemas/responses.ts';
@@ -31,7 +30,6 @@ export interface ConsoleState {
   readonly taskTokens: TokenVerifier;
   readonly audit: Audit;
   readonly idempotency: IdempotencyStore;
-  readonly detached: DetachedChanges;
   /** Recent worker registrations, by idempotency key. */
   readonly registrations: ReplayCache;
   /** The console's signing secret. */

@@ -13,7 +13,6 @@ import { resolveTarget } from '@reeve/sdk-core/connecting';
 import { keepEncrypted } from '@reeve/sdk-core/encryption';
 import { type OpenTasks, surveyRows } from '@reeve/task-index';
 import { BlobClient } from '@reeve/task-store';
-import { DetachedChanges } from './api/detached-changes.ts';
 import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
@@ -126,7 +125,6 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     taskTokens: new TokenVerifier(reeve, tokens),
     audit,
     idempotency,
-    detached: new DetachedChanges(idempotency),
     registrations: new ReplayCache(),
     secret,
     turnWorkers,
@@ -150,7 +148,6 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     await Promise.all([ports.close(), turnWorkers.stop(), notifier.stop()]);
     // Stop them again, because a request in flight may have registered another worker.
     await turnWorkers.stop();
-    await state.detached.stopAll();
     watcher.stop();
     await audit.stop();
     await reeve.close();

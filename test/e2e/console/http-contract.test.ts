@@ -254,45 +254,30 @@ test('of concurrent changes to one revision of a rate limit, only one is made', 
   expect(await call(`DELETE ${path}`)).toMatchObject({ removed: true });
 });
 
-describe('a detached bulk change', () => {
-  /** Starts to cancel tasks at one per second, and closes the connection after the first. */
-  async function startAndLeave(queue: string, tasks: number, key = first.key) {
-    await call('POST /tasks/batch', { tasks: Array.from({ length: tasks }, () => ({ handler: 'nobody', queue })) });
-    const order = { do: 'cancel', filter: { queue }, perSecond: 1, detachAs: queue };
-    const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+describe('a bulk change', () => {
+  test('stops with its connection, and a repeat through another console changes the rest', async () => {
+    await call('POST /tasks/batch', { tasks: Array.from({ length: 60 }, () => ({ handler: 'nobody', queue: 'left' })) });
+    const order = { do: 'move', to: 'arrived', filter: { queue: 'left' } };
+    const headers = { authorization: `Bearer ${first.key}`, 'content-type': 'application/json' };
     const url = `http://127.0.0.1:${first.port}/api/v1/tasks/change`;
-    const { body } = await fetch(url, { method: 'POST', headers, body: JSON.stringify(order) });
+    const { body } = await fetch(url, { method: 'POST', headers, body: JSON.stringify({ ...order, perSecond: 1 }) });
     for await (const _ of body ?? []) break;
-    return order;
-  }
-
-  const expectStopped = (queue: string) =>
-    eventuallyPasses(async () =>
-      expect((await call<AuditLog>('GET /audit?action=tasks.cancel&outcome=unknown')).entries[0]).toMatchObject({
-        reason: 'stopped',
-        about: { tasks: 60, done: expect.any(Number), filter: { queue: [queue] } },
-      }),
+    const stopped = await eventually(
+      async () => (await call<AuditLog>('GET /audit?action=tasks.move&outcome=unknown')).entries[0],
+      { what: 'the change has stopped' },
     );
-
-  test('runs to its end without its client, and a repeat follows it', async () => {
-    const order = await startAndLeave('left', 3);
-    const lines = (await send('POST /tasks/change', order)).body.trim().split('\n');
-    expect(JSON.parse(lines.at(-1) ?? '')).toMatchObject({ done: 3, tasks: 3 });
+    expect(stopped).toMatchObject({ reason: 'stopped', about: { tasks: 60 } });
+    const { done } = await call<{ done: number }>('POST /tasks/change', order, { via: second });
+    expect(done + Number(stopped.about?.done)).toBe(60);
   });
 
-  test('is stopped through another console, and cannot start again', async () => {
-    const order = await startAndLeave('halted', 60);
-    expect((await send('POST /tasks/change', { ...order, perSecond: 50 })).body).toContain('still running');
-    await call('POST /tasks/change/stop', { name: 'halted' }, { via: second });
-    await expectStopped('halted');
-    expect((await send('POST /tasks/change', order)).body).toContain('change_stopped');
-  });
-
-  test('ends with its API key', async () => {
-    const { key } = await call<{ key: string }>('POST /tokens', { name: 'brief', may: ['operate'] });
-    await startAndLeave('revoked', 60, key);
-    await call('DELETE /tokens/brief');
-    await expectStopped('revoked');
+  test('retries each task once if two consoles receive it at the same time', async () => {
+    const batch = { tasks: Array.from({ length: 10 }, () => ({ handler: 'fail', tags: { case: 'twice' } })) };
+    const { tasks } = await call<{ tasks: readonly Submitted[] }>('POST /tasks/batch', batch);
+    await Promise.all(tasks.map(({ taskId }) => finish(taskId)));
+    const retry = { do: 'retry', filter: { 'tag.case': 'twice' }, upTo: Date.now() };
+    const runs = [first, second].map((via) => call<{ done: number }>('POST /tasks/change', retry, { via }));
+    expect((await Promise.all(runs)).reduce((sum, { done }) => sum + done, 0)).toBe(10);
   });
 });
 

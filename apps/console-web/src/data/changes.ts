@@ -159,21 +159,16 @@ export interface BulkChange extends RetryFlags {
   readonly upTo?: number | undefined;
   readonly taskIds?: readonly string[] | undefined;
   readonly listIds?: true;
-  readonly detachAs?: string;
 }
 
 /** The command counts the tasks again, and asks for confirmation. */
 export function changeTasks(body: BulkChange): Change<ChangeProgress> {
-  const { do: verb, filter, once, upTo: _, taskIds: __, listIds: ___, detachAs: ____, ...flags } = body;
+  const { do: verb, filter, once, upTo: _, taskIds: __, listIds: ___, ...flags } = body;
   return define({
     request: write('POST', ['tasks', 'change'], body),
     addsWork: true,
     command: toCommand([`tasks ${verb}`], toFilterFields(filter), { includeOnce: once !== undefined }, flags),
   });
-}
-
-export function stopChange(name: string): Change {
-  return define({ request: write('POST', ['tasks', 'change', 'stop'], { name }), done: () => 'Bulk change stopped.' });
 }
 
 function toHoldCommand(noun: string, name: string, hold: Hold, verb = 'pause'): string {

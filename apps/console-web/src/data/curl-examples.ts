@@ -104,7 +104,6 @@ const EXAMPLES: Readonly<Record<string, readonly Step[]>> = {
   retryTask: [SUBMIT, ...FINISH, ['POST /tasks/$ID/retry', { dryRun: true }]],
   signalTask: onTask(['POST /tasks/$ID/signals/approve', { payload: true }]),
   changeTasks: [['POST /tasks/change', { do: 'retry', filter: { state: 'failed', queue: NAME }, dryRun: true }]],
-  stopChange: [['POST /tasks/change/stop', { name: NAME }]],
   createTaskToken: onTask(['POST /tasks/$ID/tokens', GRANT]),
   streamTokenTask: [...onTask(CREATE_TOKEN), ['GET /browser/stream', undefined, AS_TOKEN]],
   signalTokenTask: onTask(CREATE_TOKEN, ['POST /browser/signals/approve', { payload: true }, AS_TOKEN]),

@@ -15,7 +15,6 @@ export type ApiErrorCode =
   | 'too_many_requests'
   | 'method_not_allowed'
   | 'log_masked'
-  | 'change_stopped'
   | 'sign_out_unstored'
   | 'token_exists'
   | `${'schedule' | 'rate' | 'fleet'}_changed`
@@ -42,7 +41,6 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   rate_changed: 409,
   fleet_changed: 409,
   log_masked: 409,
-  change_stopped: 409,
   task_duplicate: 409,
   task_finished: 409,
   task_not_finished: 409,

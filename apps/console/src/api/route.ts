@@ -97,19 +97,16 @@ export interface ApiRoute extends RouteDescription {
   readonly run: (context: RequestContext<never, never>) => Promise<unknown>;
   /** Answers a repeated request with the current state, for a response that has payloads and so must not be stored. */
   readonly reread?: (context: RequestContext<never, never>) => Promise<unknown>;
-  /** Returns the name under which the change continues after its connection has closed. */
-  readonly detachAs?: (context: RequestContext<never, never>) => string | undefined;
   /** Handles a request body of JSON lines. */
   readonly lines?: (input: Readable, context: RequestContext<unknown, undefined>) => AsyncIterable<object>;
 }
 
 interface Definition<Query extends z.ZodObject, Body extends z.ZodType | undefined>
-  extends Omit<ApiRoute, 'query' | 'body' | 'run' | 'about' | 'detachAs'> {
+  extends Omit<ApiRoute, 'query' | 'body' | 'run' | 'about'> {
   readonly query?: Query;
   readonly body?: Body;
   readonly run: (context: ContextOf<Query, Body>) => Promise<unknown>;
   readonly about?: (context: ContextOf<Query, Body>) => Readonly<Record<string, unknown>> | undefined;
-  readonly detachAs?: (context: ContextOf<Query, Body>) => string | undefined;
 }
 
 type ContextOf<Query, Body> = RequestContext<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>;

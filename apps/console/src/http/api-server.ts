@@ -211,11 +211,7 @@ function addRoute(
       }
       const query = validate(route.query, withTags(request.query));
       const whole = { ...context, query, body: parseBody(route, request.body) } as RequestContext<never, never>;
-      const start = (given: typeof whole) => replayChange(route, given, () => auditRequest(route, given));
-      const name = route.detachAs?.(whole);
-      const response = await (name === undefined
-        ? start(whole)
-        : state.detached.run(name, whole, (signal) => start({ ...whole, signal })));
+      const response = await replayChange(route, whole, () => auditRequest(route, whole));
       if (route.contentType === 'text/event-stream') return reply.send(response);
       if (response instanceof TextResponse) return sendText(reply, response);
       if (typeof response === 'object' && response !== null && Symbol.asyncIterator in response)

@@ -166,7 +166,6 @@ export const TABLE: readonly Row[] = [
   row('POST tasks/:id/retry', [['operate'], 'queue', API]),
   row('DELETE tasks/:id', [['operate'], 'queue']),
   row('POST tasks/change', [['operate'], 'list'], ({ queue }) => ({ body: { do: 'cancel', filter: { queue }, dryRun: true } })),
-  row('POST tasks/change/stop', [['operate'], 'free'], () => ({ body: { name: 'other' } })),
   row('POST tasks/change to move', [['operate'], 'queue'], ({ queue }) => ({ body: { do: 'move', to: queue, filter: { queue }, dryRun: true } })),
   row('POST workflows', [['submit'], 'queue'], (on) => ({ body: workflow(on, task(on)) })),
   row('POST workflows with a command', [['submit', 'commands'], 'queue'], (on) => ({ body: workflow(on, command(on)) })),

@@ -69,17 +69,6 @@ export async function fillDialog(page: Page, opener: string | Locator, fields: R
   return dialog.locator('button[type=submit]');
 }
 
-/** Confirms a retry of 30 tasks at one per second, and waits for the first. */
-export async function startSlowRetry({ page, open, finish, list }: Stage, name: string): Promise<void> {
-  await Promise.all(Array.from({ length: 30 }, () => finish('fail', name)));
-  await eventuallyPasses(async () => expect(await list(`tag.name=${name}&state=failed`)).toHaveLength(30));
-  await open(`/tasks?tag.name=${name}`);
-  const button = await fillDialog(page, 'Retry all…');
-  await page.getByLabel('Rate limit').selectOption('1');
-  await button.click();
-  await page.getByText(/Retried [1-9]/).waitFor();
-}
-
 /** An action that is ready to be triggered. */
 export interface Prepared {
   readonly button: Locator;

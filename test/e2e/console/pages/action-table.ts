@@ -1,5 +1,5 @@
 import { handler, runWorker } from '@reeve/library';
-import { fillDialog, findButton, PINGED, type Prepared, type Row, type Stage, startSlowRetry } from './action-stage.ts';
+import { fillDialog, findButton, PINGED, type Prepared, type Row, type Stage } from './action-stage.ts';
 
 const LEAP_DAY = '0 0 29 2 *';
 
@@ -151,11 +151,6 @@ export const ACTION_ROWS: Readonly<Record<string, Row>> = {
     await stage.open(`/tasks?tag.name=${name}`);
     await fillDialog(stage.page, 'Retry all…');
     return { button: findButton(stage.page, 'Retry one first'), ...ran(stage, name, 3), says: 'First task:' };
-  },
-  async stopChange(stage, name) {
-    await startSlowRetry(stage, name);
-    const audit = 'action=tasks.retry&outcome=unknown';
-    return { button: findButton(stage.page, 'Stop'), ...shown(stage, `/audit?${audit}`, name), audit };
   },
   async pauseQueue(stage, name) {
     await openQueue(stage, name);

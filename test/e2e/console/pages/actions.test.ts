@@ -1,19 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import type { AuditLog } from '@reeve/console/answers';
 import { eventuallyPasses } from '@reeve/testkit';
 import { browserPath } from '../../browser.ts';
 import { expectCount, expectFlawless } from '../../page-assertions.ts';
 import { addFleet } from '../fleet-fixture.ts';
-import {
-  expectOnce,
-  fillDialog,
-  findButton,
-  MISHAPS,
-  type Row,
-  type Stage,
-  startSlowRetry,
-  startStage,
-} from './action-stage.ts';
+import { expectOnce, fillDialog, findButton, MISHAPS, type Row, type Stage, startStage } from './action-stage.ts';
 import { ACTION_ROWS } from './action-table.ts';
 
 let stage: Stage;
@@ -31,6 +23,32 @@ async function loseResponse(url: string): Promise<void> {
       await route.abort();
     },
     { times: 1 },
+  );
+}
+
+/** Confirms a cancellation of 60 tasks at one per second, and waits for the first. */
+async function startSlowChange(queue: string): Promise<void> {
+  const { page, open, reeve, list } = stage;
+  await reeve.submitAll(Array.from({ length: 60 }, () => ({ handler: 'count', queue })));
+  await eventuallyPasses(async () => expect(await list(`queue=${queue}&limit=60`)).toHaveLength(60));
+  await open('/queues');
+  await page.evaluate(`history.pushState(null, '', '/tasks?queue=${queue}'); dispatchEvent(new Event('popstate'))`);
+  // The dialog offers a rate only for a retry.
+  await page.route('**/tasks/change', (route) =>
+    route.continue({ postData: { ...route.request().postDataJSON(), perSecond: 1 } }),
+  );
+  await (await fillDialog(page, 'Cancel all…')).click();
+  await expectText(/Cancelled [1-9]/);
+  await page.unrouteAll();
+}
+
+/** The console records this entry when the change has ended early. */
+function expectStopped(queue: string): Promise<void> {
+  return eventuallyPasses(async () =>
+    expect((await stage.ask<AuditLog>('/audit?action=tasks.cancel&outcome=unknown')).entries[0]).toMatchObject({
+      reason: 'stopped',
+      about: { tasks: 60, filter: { queue: [queue] } },
+    }),
   );
 }
 
@@ -293,12 +311,27 @@ test('every change that the pages can make has a row in the table of actions', (
     await expectText('The fleet was changed in the meantime');
   });
 
-  test('a bulk change continues after a reload', async () => {
-    const { page, countRuns } = stage;
-    await startSlowRetry(stage, 'slow');
-    await page.reload();
-    const runs = countRuns('slow');
-    await eventuallyPasses(() => expect(countRuns('slow')).toBeGreaterThan(runs + 1));
+  test.each([
+    ['Stop', () => findButton(stage.page, 'Stop').click()],
+    ['Escape', () => stage.page.keyboard.press('Escape')],
+    ['Back', () => stage.page.goBack()],
+  ])('%s ends a bulk change, and the page reports how far it got', async (name, leave) => {
+    await startSlowChange(name);
+    await leave();
+    await expectText(/Bulk change stopped\. Cancelled at least [1-9]\d* of 60 tasks/);
+    await expectStopped(name);
+  });
+
+  test('a reload ends a bulk change, after the browser has asked', async () => {
+    await startSlowChange('reload');
+    const asked: string[] = [];
+    stage.page.once('dialog', (dialog) => {
+      asked.push(dialog.type());
+      void dialog.accept();
+    });
+    await stage.page.reload();
+    expect(asked).toEqual(['beforeunload']);
+    await expectStopped('reload');
   });
 
   test('a schedule remembers its manual runs across a pause', async () => {

@@ -81,7 +81,7 @@ function toUndoOffer({ undo }: Change, response: unknown): Notice['offer'] {
 }
 
 /** A change that may have been applied. Repeating it sends the same idempotency key. */
-export class UnansweredError extends RequestError {}
+class UnansweredError extends RequestError {}
 
 async function sendOnce<T>(change: Change<T>, origin: object, options: Omit<WriteOptions<T>, 'key'>) {
   const resource = [change.request].flat()[0]?.path.split('/', 3).join('/') ?? '';

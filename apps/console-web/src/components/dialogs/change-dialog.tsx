@@ -1,12 +1,12 @@
 import type { ChangePreview, ChangeProgress, TaskSummary } from '@reeve/console/answers';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { request } from '../../data/api.ts';
 import { fixTimes } from '../../data/change-command.ts';
-import { type BulkChange, changeTasks, stopChange } from '../../data/changes.ts';
+import { type BulkChange, changeTasks } from '../../data/changes.ts';
 import { narrowToOperable } from '../../data/operable.ts';
 import { findLimit } from '../../data/session.ts';
 import { Command, Failure } from '../actions/action-form.tsx';
-import { createKey, UnansweredError, useAction, usePlan } from '../actions/use-action.ts';
+import { notice, useAction, usePlan } from '../actions/use-action.ts';
 import { Button, Checkbox, Field, SelectField, toSubmitHandler } from '../controls.tsx';
 import { Completeness } from '../panels/completeness.tsx';
 import { countText } from '../text/format.ts';
@@ -40,6 +40,32 @@ const OVERRIDES = {
 } as const;
 type Override = keyof typeof OVERRIDES;
 
+/**
+ * A bulk change ends with its request, and the request with this dialog, so no change runs without its progress and Stop.
+ * Returns the signal of the request.
+ */
+function useStopOnClose(isRunning: boolean, stoppedText: string): AbortSignal {
+  const [controller] = useState(() => new AbortController());
+  const latest = useRef({ isRunning, stoppedText });
+  latest.current = { isRunning, stoppedText };
+  useLayoutEffect(() => {
+    const confirmLeaving = (event: Event) => latest.current.isRunning && event.preventDefault();
+    addEventListener('beforeunload', confirmLeaving);
+    return () => {
+      removeEventListener('beforeunload', confirmLeaving);
+      controller.abort();
+      if (latest.current.isRunning) notice.set({ text: latest.current.stoppedText });
+    };
+  }, [controller]);
+  return controller.signal;
+}
+
+/** The step in flight may have changed further tasks. */
+function describeStop(verb: PendingChange['do'], progress: ChangeProgress | undefined): string {
+  if (progress === undefined) return 'Bulk change stopped. Some tasks may have been changed.';
+  return `Bulk change stopped. ${PAST[verb]} at least ${progress.done} of ${countText(progress.tasks, 'task')}.`;
+}
+
 /** Plans the change with the options of the form, and applies that plan on request. */
 function useBulkChange(asked: PendingChange) {
   const [filter] = useState(() => fixTimes(narrowToOperable(asked.filter), Date.now()));
@@ -53,16 +79,8 @@ function useBulkChange(asked: PendingChange) {
   const [progress, setProgress] = useState<ChangeProgress>();
   const [isDone, setDone] = useState(false);
   const [tried, setTried] = useState<ChangeProgress>();
-  const [controller] = useState(() => new AbortController());
-  useEffect(() => () => controller.abort(), [controller]);
   const { run, ...action } = useAction('form');
-  const [detachAs] = useState(createKey);
-  const stopping = useAction('button');
-  // Once a response was lost, the change may be running, whatever later requests return.
-  const [wasUnanswered, setUnanswered] = useState(false);
-  const isUnanswered = action.error instanceof UnansweredError;
-  useEffect(() => setUnanswered((was) => was || isUnanswered), [isUnanswered]);
-  const mayBeRunning = action.isBusy || isUnanswered || (wasUnanswered && !isDone);
+  const signal = useStopOnClose(action.isBusy && !isDone, describeStop(asked.do, progress));
   const choice = {
     do: asked.do,
     filter,
@@ -83,7 +101,6 @@ function useBulkChange(asked: PendingChange) {
     upTo: plan.data?.upTo,
     taskIds: plan.data?.taskIds,
   };
-  const { signal } = controller;
   return {
     ...action,
     form,
@@ -92,11 +109,8 @@ function useBulkChange(asked: PendingChange) {
     progress,
     isDone,
     tried,
-    mayBeRunning,
     command: changeTasks(body).command,
-    stop: () => mayBeRunning && void stopping.run(() => stopChange(detachAs)),
-    runAll: () =>
-      run(() => changeTasks({ ...body, detachAs }), { signal, onLine: setProgress, onDone: () => setDone(true) }),
+    runAll: () => run(() => changeTasks(body), { signal, onLine: setProgress, onDone: () => setDone(true) }),
     runOne: () => run(() => changeTasks({ ...body, limit: 1 }), { signal, onLine: () => {}, onDone: setTried }),
   };
 }
@@ -109,12 +123,8 @@ export function ChangeDialog(asked: PendingChange) {
   const [verb, tasks] = [VERBS[asked.do], preview?.tasks ?? 0];
   const isReady = plan.isReady && tasks > 0 && !isBusy && !isDone;
   const close = useClose();
-  const dismiss = () => {
-    bulk.stop();
-    close();
-  };
   return (
-    <Dialog title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`} onDismiss={bulk.stop}>
+    <Dialog title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`}>
       <form onSubmit={toSubmitHandler(() => isReady && void bulk.runAll())}>
         {preview && <Preview preview={preview} />}
         {preview && <LeftOut preview={preview} />}
@@ -125,11 +135,12 @@ export function ChangeDialog(asked: PendingChange) {
           <Command text={isReady ? bulk.command : undefined} />
         </div>
         {(isBusy || progress) && <Outcome progress={progress} what={asked.do} />}
+        {isBusy && <p class="detail">The change runs only while this dialog is open.</p>}
         {isDone && preview?.reading === undefined && <Completeness of={{ reading: progress?.reading }} />}
         <Failure of={plan.error ?? bulk.error} />
         <div class="actions">
-          <Button onClick={dismiss}>
-            {isDone ? 'Close' : bulk.mayBeRunning ? 'Stop' : asked.do === 'cancel' ? 'Keep tasks' : 'Cancel'}
+          <Button onClick={close}>
+            {isDone ? 'Close' : isBusy ? 'Stop' : asked.do === 'cancel' ? 'Keep tasks' : 'Cancel'}
           </Button>
           {asked.do === 'retry' && tasks > 1 && isReady && (
             <Button onClick={() => void bulk.runOne()}>Retry one first</Button>

@@ -35,28 +35,20 @@ export function useClose(): () => void {
 
 interface Props {
   readonly title: string;
-  /** Called when the user dismisses it. */
-  readonly onDismiss?: () => void;
   readonly children: ComponentChildren;
 }
 
 /** A modal dialog, for `openDialog`. The browser traps the focus and closes it on Escape. */
-export function Dialog({ title, onDismiss, children }: Props) {
+export function Dialog({ title, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = useClose();
-  const dismiss = useRef(onDismiss);
-  dismiss.current = onDismiss;
   // Open before the next paint, so that the next keystroke goes to the dialog.
   useLayoutEffect(() => {
     const shown = dialog.current as HTMLDialogElement;
-    const closed = () => {
-      dismiss.current?.();
-      close();
-    };
-    shown.addEventListener('close', closed);
+    shown.addEventListener('close', close);
     shown.showModal();
     return () => {
-      shown.removeEventListener('close', closed);
+      shown.removeEventListener('close', close);
       // Closing restores the focus, so the next keystroke applies to the same row.
       shown.close();
     };

@@ -58,16 +58,6 @@ export class IdempotencyStore {
     throw invalidArgument('This Idempotency-Key was already used for a different request.', advice);
   }
 
-  /** Whether a key has been claimed. */
-  has(key: string, now: number): Promise<boolean> {
-    return this.#withClient(async (client, directory) => {
-      const path = `${directory}/${shortHash(key)}`;
-      await client.sync(path);
-      const known = decode((await client.getData(path).catch(ignoreCodes('no_node')))?.data ?? null);
-      return known !== undefined && !isExpired(known, now);
-    });
-  }
-
   /** Stores the response to replay for a claimed key. */
   async complete(key: string, completed: IdempotencyRecord): Promise<void> {
     await this.#withClient((client, directory) =>

@@ -27,8 +27,6 @@ const RATE_MAX = 10_000;
 /** They fit into the body of a request. */
 const LISTED_IDS_MAX = 10_000;
 
-const changeName = z.string().min(1).max(255);
-
 const order = z
   .strictObject({
     do: z.enum(['retry', 'cancel', 'move', 'delete']).describe('Action to apply.'),
@@ -71,9 +69,6 @@ const order = z
       .boolean()
       .optional()
       .describe('With "dryRun", also return the "taskIds", unless there are more than 10,000.'),
-    detachAs: changeName
-      .optional()
-      .describe('A unique name, such as a UUID. The change then continues when the connection closes.'),
   })
   .meta({ id: 'ChangeRequest' });
 
@@ -86,17 +81,16 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     operationId: 'changeTasks',
     summary: 'Retry, cancel, move or delete tasks in bulk',
     description:
-      'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change, unless it has `detachAs`. A deletion that misses the archive fails with status 503, or with a last line that has a `problem`.',
+      'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change. A deletion that misses the archive fails with status 503, or with a last line that has a `problem`.',
     body: order,
     response: responses.changePreview,
     lineResponse: responses.changeLine,
     about: ({ body }) => (body.dryRun === true ? undefined : describeOrder(body)),
-    detachAs: ({ body }) => (body.dryRun === true ? undefined : body.detachAs),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
       checkOptions(body);
-      const { dryRun, listIds, taskIds: listed, limit: _, detachAs: __, filter: requested, ...order } = body;
+      const { dryRun, listIds, taskIds: listed, limit: _, filter: requested, ...order } = body;
       const filter = await restrictSearch(context, requested);
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
@@ -149,25 +143,6 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       return withFields(lines, fields);
     },
   }),
-  route({
-    method: 'POST',
-    path: '/tasks/change/stop',
-    may: 'operate',
-    enforcesQueues: true,
-    operationId: 'stopChange',
-    summary: 'Stop a detached bulk change',
-    description:
-      'Applies to a change of the same caller, within about a second on any console. The name stays unusable for 24 hours.',
-    body: z.strictObject({ name: changeName.describe('The `detachAs` of the change.') }),
-    response: z.object({ name: z.string(), done: z.literal('stopped') }),
-    headers: {},
-    // The change adds its own entry, with its counts.
-    about: () => undefined,
-    run: async ({ state, caller, body: { name } }) => {
-      await state.detached.stop(caller, name);
-      return { name, done: 'stopped' };
-    },
-  }),
 ];
 
 function keepListed(taskIds: readonly TaskId[], listed: readonly string[] | undefined): readonly TaskId[] {
@@ -185,14 +160,7 @@ function stillLoadingError(): ReeveError {
 }
 
 /** Leaves the reason out of the audit log: it is stored with the tasks, and must disappear when they are deleted. */
-function describeOrder({
-  dryRun: _,
-  upTo: __,
-  reason: ___,
-  taskIds: ____,
-  detachAs: _____,
-  ...rest
-}: z.infer<typeof order>) {
+function describeOrder({ dryRun: _, upTo: __, reason: ___, taskIds: ____, ...rest }: z.infer<typeof order>) {
   return rest;
 }
 

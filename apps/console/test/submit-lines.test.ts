@@ -31,6 +31,7 @@ function submit(tasks: Tasks) {
       prepare: async (request) => request,
       findForeignIds: async () => new Set(),
       checkDuplicate: async () => {},
+      readSpec: async () => undefined,
     },
     input,
   );

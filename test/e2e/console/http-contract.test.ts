@@ -101,6 +101,19 @@ describe('Idempotency-Key', () => {
     },
   );
 
+  test('audits each created task once, also beside a line that conflicts or joins', async () => {
+    const task = { handler: 'audited', queue: 'audited' };
+    const { taskId: taken } = await call('POST /tasks', { handler: 'echo' });
+    const lines = [{ id: newTaskId() }, { unique: 'own' }, { unique: 'own' }, { id: taken }];
+    const tasks = lines.map((line) => ({ ...task, ...line }));
+    for (let tries = 0; tries < 2; tries += 1) {
+      expect((await sendBatch(tasks, { key: 'audited' })).at(-1)).toMatchObject({ problem: { code: 'task_exists' } });
+      await call('POST /tasks/batch', { tasks: [task, { ...task, unique: 'own' }] }, { key: 'audited' });
+    }
+    const { entries } = await call<AuditLog>('GET /audit?object=handler:audited&outcome=ok');
+    expect(entries.reduce((sum, { times }) => sum + times, 0)).toBe(3);
+  });
+
   test('runs a schedule once, for concurrent and for later repeats', async () => {
     await call('PUT /schedules/yearly', { cron: '0 0 1 1 *', task: { handler: 'echo' } });
     const run = (key: string, via = first) => call('POST /schedules/yearly/run', {}, { key, via });
@@ -256,7 +269,9 @@ test('of concurrent changes to one revision of a rate limit, only one is made', 
 
 describe('a bulk change', () => {
   test('stops with its connection, and a repeat through another console changes the rest', async () => {
-    await call('POST /tasks/batch', { tasks: Array.from({ length: 60 }, () => ({ handler: 'nobody', queue: 'left' })) });
+    await call('POST /tasks/batch', {
+      tasks: Array.from({ length: 60 }, () => ({ handler: 'nobody', queue: 'left' })),
+    });
     const order = { do: 'move', to: 'arrived', filter: { queue: 'left' } };
     const headers = { authorization: `Bearer ${first.key}`, 'content-type': 'application/json' };
     const url = `http://127.0.0.1:${first.port}/api/v1/tasks/change`;

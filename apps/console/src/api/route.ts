@@ -27,8 +27,8 @@ export interface RequestContext<Query = unknown, Body = unknown> {
   /** Called for each task that is authorized, for the audit log. The steps of a workflow have a depth above 0. */
   readonly onSubmit?: (request: TaskRequest, depth: number) => void;
   /**
-   * Called when an earlier request has made the change, and has its audit entry. `index` names one of the submitted
-   * tasks. Default: the first.
+   * Called when an earlier request has made the change or created the task, so this one gets no audit entry. `index`
+   * names one of the submitted tasks. Default: the first.
    */
   readonly onReplay?: (index?: number) => void;
   /** Checks the credentials again. @throws ApiError if they have ended */

@@ -50,7 +50,7 @@ export class LineAudit {
     return { ...this.#context, onSubmit: collectSubmits(this.#open.getOrInsert(line, [])) };
   }
 
-  /** Forgets a line whose task an earlier request has submitted. */
+  /** Forgets a line that has created no task. */
   onReplay(line: number): void {
     this.#open.delete(line);
   }

@@ -1,10 +1,9 @@
 import { createHash, createHmac } from 'node:crypto';
-import type { TaskHandle } from '@reeve/sdk';
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { getSession, SubmittedTask } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import { buildSpec, isSameTask, LargeValues, withWorkflowVersion } from '@reeve/sdk/requests';
 import { TaskStore } from '@reeve/task-store';
-import { IDEMPOTENCY_KEY_PREFIX, isTaskId, newTaskId } from '@reeve/tasks';
+import { IDEMPOTENCY_KEY_PREFIX, isTaskId, newTaskId, type TaskSpec } from '@reeve/tasks';
 import { invalidArgument } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import type { RequestContext } from '../route.ts';
@@ -77,22 +76,23 @@ export async function withDerivedIds(
   }));
 }
 
-/** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
-export async function requireSame(
-  { state, signal }: RequestContext,
-  request: TaskRequest,
-  taskId: TaskId,
-): Promise<void> {
+/** Returns the spec of a task, unless it has left the coordinators. */
+export async function readStoredSpec({ state, signal }: RequestContext, taskId: TaskId): Promise<TaskSpec | undefined> {
   const { connection, layout } = getSession(state.reeve);
   const [stored] = await connection.run(
     (client, options) => new TaskStore(client, layout).readSpecs([taskId], options),
-    {
-      signal,
-    },
+    { signal },
   );
-  if (stored?.kind !== 'found') return;
+  return stored?.kind === 'found' ? stored.value : undefined;
+}
+
+/** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
+export async function requireSame(context: RequestContext, request: TaskRequest, taskId: TaskId): Promise<void> {
+  const { state, signal } = context;
+  const stored = await readStoredSpec(context, taskId);
+  if (stored === undefined) return;
   const spec = buildSpec(withWorkflowVersion(request), 0);
-  if (await isSameTask([stored.value, spec], LargeValues.of({ connection, layout }), { signal })) return;
+  if (await isSameTask([stored, spec], LargeValues.of(getSession(state.reeve)), { signal })) return;
   const advice = 'Use a new Idempotency-Key for each distinct request.';
   const message = `This Idempotency-Key was already used for a different task: ${taskId}.`;
   throw new ReeveError({ code: 'task_exists', taskId, advice }, message);
@@ -141,15 +141,6 @@ export function deriveApiKey(context: RequestContext, createdAt: number): string
 export function scopedKey(context: RequestContext): string | undefined {
   const key = readKey(context);
   return key && JSON.stringify([context.caller.id, context.operationId, context.params, key]);
-}
-
-/**
- * Whether an earlier request has submitted this task, under its id or its `Idempotency-Key`.
- *
- * @param given the request before the key was applied
- */
-export function isReplay(given: TaskRequest, task: TaskHandle): boolean {
-  return task.joined ? !hasOwnKey(given) : !SubmittedTask.hasMade(task);
 }
 
 /** Whether the task's one deduplication key is in use. */

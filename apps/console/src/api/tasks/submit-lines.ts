@@ -1,10 +1,11 @@
 import type { Readable } from 'node:stream';
 import { codeOf, eachLimited } from '@reeve/base';
 import { newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
+import { SubmittedTask } from '@reeve/sdk/following';
+import type { TaskSpec } from '@reeve/tasks';
 import type { LineAudit } from '../../audit/audit-request.ts';
 import { type Caller, foreignTaskError, formatAuthor } from '../../auth/caller.ts';
 import { ApiError, toProblemDetails } from '../api-error.ts';
-import { isReplay } from '../idempotency/idempotency-key.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
 import { VALUE_BODY_BYTES_MAX } from '../route.ts';
 import type { ProblemDetails } from '../schemas/responses.ts';
@@ -39,6 +40,7 @@ interface BatchOptions {
   readonly findForeignIds: (requests: readonly TaskRequest[]) => Promise<ReadonlySet<string | undefined>>;
   /** Rejects if the task that already holds a line's `Idempotency-Key` differs from it. */
   readonly checkDuplicate: (request: TaskRequest, taskId: TaskId) => Promise<void>;
+  readonly readSpec: (taskId: TaskId) => Promise<TaskSpec | undefined>;
 }
 
 /**
@@ -98,7 +100,7 @@ async function submitChunk(
 async function submitTogether(
   { reeve, caller, signal, audit, checkDuplicate }: BatchOptions,
   lines: readonly ParsedLine[],
-  { isSecondTry = false } = {},
+  isCreated: (task: TaskHandle) => boolean | Promise<boolean> = SubmittedTask.hasMade,
 ): Promise<readonly LineResponse[]> {
   const requests = lines.map(({ request }) => request);
   const handles = await reeve.submitAll(requests, { signal, by: formatAuthor(caller) });
@@ -107,8 +109,7 @@ async function submitTogether(
     const task = handles[at] as TaskHandle;
     try {
       if (task.joined && request.unique !== given.unique) await checkDuplicate(request, task.taskId);
-      // The first try of this request may have created a task that is now found by its id.
-      if (isReplay(given, task) && (task.joined || !isSecondTry)) audit.onReplay(line);
+      if (!(await isCreated(task))) audit.onReplay(line);
       responses.push({ line, ...toSubmitResponse(task) });
     } catch (error) {
       if (!CONFLICT_CODES.has(codeOf(error))) throw error;
@@ -120,15 +121,20 @@ async function submitTogether(
 
 /** Submits tasks whose id or deduplication key may conflict. Each has an id, so resubmitting one is safe. */
 async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]): Promise<readonly LineResponse[]> {
+  const startedAt = Date.now();
   try {
     return await submitTogether(options, lines);
   } catch (error) {
     if (!CONFLICT_CODES.has(codeOf(error))) throw error;
   }
+  // The failed try has created some of the tasks, and gave them a submit time from this console's clock.
+  const isCreated = async (task: TaskHandle) =>
+    SubmittedTask.hasMade(task) ||
+    (!task.joined && ((await options.readSpec(task.taskId))?.submittedAt ?? 0) >= startedAt);
   const responses: LineResponse[] = [];
   await eachLimited(lines, IN_FLIGHT, async (one) => {
     try {
-      responses.push(...(await submitTogether(options, [one], { isSecondTry: true })));
+      responses.push(...(await submitTogether(options, [one], isCreated)));
     } catch (error) {
       if (!CONFLICT_CODES.has(codeOf(error))) throw error;
       responses.push({ line: one.line, problem: toProblemDetails(error) });

@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 import type { HandlerRequest, SubmitSignal, TaskHandle, TaskRequest } from '@reeve/sdk';
-import { withCallerTrace, withSender } from '@reeve/sdk/following';
+import { SubmittedTask, withCallerTrace, withSender } from '@reeve/sdk/following';
 import { toSignalSender } from '../../audit/audit.ts';
 import { formatAuthor } from '../../auth/caller.ts';
-import { isReplay, requireSame, withKey } from '../idempotency/idempotency-key.ts';
+import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
 import type { RequestContext } from '../route.ts';
 import { authorizeTasks } from './authorize-submit.ts';
 
@@ -45,7 +45,7 @@ export async function submitByKey(context: RequestContext, given: TaskRequest) {
   const request = withKey(context, given);
   const task = await submit(context, request);
   if (task.joined && given.unique === undefined) await requireSame(context, request, task.taskId);
-  if (isReplay(given, task)) context.onReplay?.();
+  if (!SubmittedTask.hasMade(task)) context.onReplay?.();
   return toSubmitResponse(task);
 }
 

@@ -1,9 +1,9 @@
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
-import { withCallerTrace } from '@reeve/sdk/following';
+import { SubmittedTask, withCallerTrace } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { formatAuthor } from '../../../auth/caller.ts';
 import { ApiError } from '../../api-error.ts';
-import { isReplay, KEY_HEADER, withDerivedIds } from '../../idempotency/idempotency-key.ts';
+import { KEY_HEADER, withDerivedIds } from '../../idempotency/idempotency-key.ts';
 import { type ApiRoute, route, VALUE_BODY_BYTES_MAX } from '../../route.ts';
 import { authorField } from '../../schemas/request-fields.ts';
 import { submitted } from '../../schemas/responses.ts';
@@ -40,8 +40,7 @@ export const TASK_BATCH_ROUTE: ApiRoute = route({
       signal,
       by: formatAuthor(caller, body.by),
     });
-    for (const [index, task] of tasks.entries())
-      if (isReplay(requests[index] as TaskRequest, task)) context.onReplay?.(index);
+    for (const [index, task] of tasks.entries()) if (!SubmittedTask.hasMade(task)) context.onReplay?.(index);
     return { tasks: tasks.map(toSubmitResponse) };
   },
 });

@@ -11,9 +11,9 @@ import { describeLoading, describeSearchRange } from '../../../console-state.ts'
 import { maskedField, showTask } from '../../../sensitive/reveal.ts';
 import { SHARED_HEADER } from '../../freshness.ts';
 import {
-  isReplay,
   KEY_HEADER,
   keyLines,
+  readStoredSpec,
   requireSame,
   runOnce,
   SUBMIT_KEY_HEADER,
@@ -218,7 +218,8 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
         return withKey(withCallerTrace(request, context.headers), line);
       };
       const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(context, request, taskId);
-      const checks = { prepare, checkDuplicate, findForeignIds: findForeignIds.bind(undefined, context) };
+      const readSpec = (taskId: TaskId) => readStoredSpec(context, taskId);
+      const checks = { prepare, checkDuplicate, readSpec, findForeignIds: findForeignIds.bind(undefined, context) };
       return submitLines({ reeve: state.reeve, signal, caller, audit, ...checks }, input);
     },
   }),
@@ -239,8 +240,9 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     about: ({ body }) => summarizeSubmission(body as TaskRequest),
     run: async (context) => {
       const task = await submit(context, { ...(context.body as TaskRequest), id: parseTaskId(context.params.id) });
-      if (isReplay(context.body as TaskRequest, task)) context.onReplay?.();
-      return SubmittedTask.hasMade(task) ? toSubmitResponse(task) : new ExistingResponse(toSubmitResponse(task));
+      if (SubmittedTask.hasMade(task)) return toSubmitResponse(task);
+      context.onReplay?.();
+      return new ExistingResponse(toSubmitResponse(task));
     },
   }),
   route({

@@ -22,7 +22,7 @@ const FIELDS = [
   { name: 'outcome', label: 'Outcome', values: AUDIT_OUTCOMES },
   { name: 'category', label: 'Category', values: AUDIT_CATEGORIES },
   { name: 'since', label: 'Since', example: '7d' },
-  { name: 'until', label: 'Until', example: '2026-01-31, inclusive' },
+  { name: 'until', label: 'Until (inclusive)', example: '2026-01-31' },
 ] as const;
 
 /** The audit log. Its filters are those of the API, and are part of the URL. */

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { AuditLog } from '@reeve/console/answers';
 import { eventuallyPasses } from '@reeve/testkit';
 import { browserPath } from '../../browser.ts';
-import { expectCount, expectFlawless } from '../../page-assertions.ts';
+import { expectCount, expectFlawless, expectValue } from '../../page-assertions.ts';
 import { addFleet } from '../fleet-fixture.ts';
 import { expectOnce, fillDialog, findButton, MISHAPS, type Row, type Stage, startStage } from './action-stage.ts';
 import { ACTION_ROWS } from './action-table.ts';
@@ -332,6 +332,21 @@ test('every change that the pages can make has a row in the table of actions', (
     await stage.page.reload();
     expect(asked).toEqual(['beforeunload']);
     await expectStopped('reload');
+  });
+
+  test('the dialog of a bulk retry fits a phone', async () => {
+    const { page, open, finish } = stage;
+    await finish('fail', 'phone');
+    await open('/tasks?tag.name=phone');
+    await fillDialog(page, 'Retry all…');
+    await page.getByLabel('Durable tasks begin from').selectOption('from');
+    await page.setViewportSize({ width: 360, height: 800 });
+    await expectValue(
+      page,
+      "(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)(document.querySelector('dialog'))",
+      0,
+    );
+    await page.setViewportSize({ width: 1_440, height: 900 });
   });
 
   test('a schedule remembers its manual runs across a pause', async () => {

@@ -55,13 +55,13 @@ test('replayTask() reports an emit as a request, not as a step that it could run
 
 afterEach(() => void jest.useRealTimers());
 
-async function inVirtualTime<T>(start: () => Promise<T>): Promise<T> {
+async function inVirtualTime<T>(start: () => Promise<T>, secondsMax = 600): Promise<T> {
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
   let isOver = false;
   const work = start().finally(() => {
     isOver = true;
   });
-  for (let seconds = 0; !isOver && seconds < 600; seconds += 1) {
+  for (let seconds = 0; !isOver && seconds < secondsMax; seconds += 1) {
     await nextTurn();
     await jest.advanceTimersByTimeAsync(1_000);
   }
@@ -81,7 +81,28 @@ test.each(['sleep', 'signal'])(
   },
 );
 
-test('replayTask() lets a step take any time beside an open wait', async () => {
+test.each([
+  ['directly', 60, (wait: Promise<unknown>) => wait],
+  ['through another promise', 600, (wait: Promise<unknown>) => Promise.all([wait])],
+])('replayTask() gives up on a step that awaits an open wait %s, in a busy process', async (_, seconds, wrap) => {
+  const run = ({ step, waitForSignal }: DurableHandlerContext) => {
+    const waiting = wrap(waitForSignal('go'));
+    return step('stuck', async () => void (await waiting));
+  };
+  const report = await inVirtualTime(() => replay(run), seconds);
+  expect(report).toMatchObject({ end: 'waiting', ran: [{ name: 'stuck', error: { code: 'aborted' } }] });
+});
+
+test('replayTask() lets a step take any time, and another one await it', async () => {
+  const run = ({ step }: DurableHandlerContext) => {
+    const slow = step('slow', () => new Promise<string>((resolve) => setTimeout(() => resolve('done'), 400_000)));
+    return step('next', async () => await slow);
+  };
+  const report = await inVirtualTime(() => replay(run));
+  expect([report.result, report.ran]).toEqual(['done', [{ name: 'slow' }, { name: 'next' }]]);
+});
+
+test('replayTask() lets a slow step finish beside an open wait', async () => {
   const slow = () => new Promise((resolve) => setTimeout(() => resolve('done'), 120_000));
   const run = ({ step, race, waitForSignal }: DurableHandlerContext) =>
     race([waitForSignal('stop'), step('slow', slow)]);

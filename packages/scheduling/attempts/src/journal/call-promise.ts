@@ -13,6 +13,8 @@ interface Race {
 /** The promise of a call, or one that `then` has derived from it. It knows whether any code still needs its value. */
 export class CallPromise<T> extends Promise<T> {
   isObserved = false;
+  /** Whether the call has no outcome yet. */
+  isOpen = true;
   /** Whether it has been in a race with another such promise. */
   isRaced = false;
   isInContextRace = false;

@@ -68,7 +68,7 @@ export interface DurablePassOptions {
 /** The share of the grace period for a step that the task's timeout cuts off. The rest is for recording its failure. */
 const CUT_OFF_GRACE_SHARE = 0.5;
 
-const STUCK_STEP_MS = 30_000;
+export const STUCK_STEP_MS = 30_000;
 
 /** How long a replay may await something outside steps on its way to a recorded call. */
 const OUTSIDE_STEPS_MS = 60_000;
@@ -355,6 +355,7 @@ export class DurablePass {
     // Once the pass has ended, outcomes are no longer ordered, so they are withheld from the handler. A running step
     // that awaits one still gets it, because the pass waits for that step.
     const deliver = (settle: () => void) => {
+      promise.isOpen = false;
       this.branches.noteOutcome(promise.isLost ? undefined : promise.awaitedAfter);
       if (!this.over.aborted || isAwaitedByStep) return settle();
       withheld = settle;
@@ -377,7 +378,9 @@ export class DurablePass {
     promise.onObserve = () => {
       promise.awaitedAfter = this.order.lastDelivered;
       this.branches.noteAwait();
-      if (StepExecution.findCaller(this) === undefined) return;
+      const step = StepExecution.findCaller(this);
+      if (step === undefined) return;
+      step.awaitedCall = promise;
       isAwaitedByStep = true;
       withheld?.();
     };

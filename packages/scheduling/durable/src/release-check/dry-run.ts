@@ -9,6 +9,7 @@ import { misuse } from '@reeve/attempts/journal/misuse-error';
 import { type Deferred, deferred, unreachable } from '@reeve/base';
 import { withTimeout } from '@reeve/base/async';
 import { onAbort } from '@reeve/base/signals';
+import { sleep } from '@reeve/base/timers';
 import type { ValueCodec } from '@reeve/base/values';
 import { findFinalFailure, listEntriesToUndo } from '@reeve/run-log';
 import type { AttemptResult, JournalEntry, RetryPolicy, TaskError } from '@reeve/tasks';
@@ -16,7 +17,7 @@ import { toChildEntryName, toChildLabel, toStepLabel, toUndoName } from '@reeve/
 import { decideWait, isOpenWait } from '@reeve/tasks/waits';
 import { RESERVED_PREFIX } from '../calls/arguments.ts';
 import type { ReplayHooks } from '../engine/durable-attempt.ts';
-import type { DurablePass, Pace } from '../engine/durable-pass.ts';
+import { type DurablePass, type Pace, STUCK_STEP_MS } from '../engine/durable-pass.ts';
 import { type HostedHandler, runHandler } from '../hosts/run-handler.ts';
 import type { DurableSteps } from '../steps/durable-steps.ts';
 import type { CheckedJournal, ReadChild } from './checked-task.ts';
@@ -30,12 +31,16 @@ const CANCELLED = AbortSignal.abort();
 const NOT_CANCELLED = new AbortController().signal;
 const STOPPED = { kind: 'failed', facts: { code: 'aborted' }, message: 'The release check has ended' } as const;
 
+/** How long a step may run beside a call that cannot end. The engine does not see it await that through another promise. */
+const BESIDE_OPEN_CALL_MS = 300_000;
+/** Such times are counted in ticks, so that a pause in a debugger does not use them up. */
+const TICK_MS = 1_000;
 const UNFINISHED: TaskError = { code: 'aborted', message: 'The replay stopped before the step had finished.' };
 
 /** Resolved when the step whose function is calling makes a call that is held. */
 const stepBlocked = new AsyncLocalStorage<Deferred<void>>();
 
-/** A handler in another process.  */
+/** A handler in another process. No step of it can await another call. */
 export interface RemoteCode extends Pick<HostedHandler, 'defaults'> {
   readonly isDurable: boolean;
   readonly codec: ValueCodec;
@@ -59,7 +64,7 @@ export interface DryRunOptions {
   /** Whether new steps run. An undo never does. */
   readonly runsSteps?: boolean;
   readonly onOutput?: (text: string) => void;
-  /** Resolves when the process has nothing left to wait for. A step that is still running then awaits a call that never ends. */
+  /** Resolves when the process has nothing left to wait for, which proves at once that no running step can finish. */
   readonly awaitIdle?: () => Promise<unknown>;
 }
 
@@ -261,11 +266,25 @@ export class DryRun {
     const blocked = deferred();
     const running = stepBlocked.run(blocked, async () => run());
     const ended = Promise.allSettled([running]).then(() => 'ended');
-    const waiting = Promise.race([ended, blocked.promise, this.#awaitIdle() ?? ended]).then((end) => {
+    const watch = new AbortController();
+    const stuck = 'attach' in this.#options.handler ? ended : this.#awaitStuck(watch.signal);
+    const waiting = Promise.race([ended, blocked.promise, stuck, this.#awaitIdle() ?? ended]).then((end) => {
+      watch.abort();
       if (end !== 'ended') this.ran.set(name, { name, error: UNFINISHED });
     });
     void this.#track(waiting);
     return running;
+  }
+
+  /** Resolves when the steps have used up their time. Even one that awaits a call gets some, because it may be in a race. */
+  async #awaitStuck(signal: AbortSignal): Promise<void> {
+    for (let besideMs = 0, awaitingMs = 0; besideMs < BESIDE_OPEN_CALL_MS && awaitingMs < STUCK_STEP_MS;) {
+      await sleep(TICK_MS, { signal, ref: false });
+      const { openCalls, runningSteps, over } = this.#pass as DurablePass;
+      const steps = [...runningSteps].filter(({ name }) => this.ran.has(name));
+      besideMs = openCalls > steps.length || over.aborted || this.held !== undefined ? besideMs + TICK_MS : 0;
+      awaitingMs = steps.every(({ awaitedCall }) => awaitedCall?.isOpen) ? awaitingMs + TICK_MS : 0;
+    }
   }
 
   #awaitIdle(): Promise<void> | undefined {

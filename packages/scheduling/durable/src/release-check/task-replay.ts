@@ -24,7 +24,7 @@ export interface TaskReplayOptions extends Pick<DryRunOptions, 'awaitIdle'> {
   readonly onOutput: (text: string) => void;
 }
 
-/** Runs one task from its records. Nothing times out, so that a debugger can pause it. */
+/** Runs one task from its records. The task's timeout does not apply, so that a debugger can pause it. */
 export async function replayTask(
   task: CheckedTask,
   { handlers, ...options }: TaskReplayOptions,

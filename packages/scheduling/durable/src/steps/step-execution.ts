@@ -38,6 +38,8 @@ export class StepExecution {
   /** When it times out, by `performance.now()`. */
   readonly dueMs: number;
   hasEnded = false;
+  /** The call of the context to which its function has last subscribed. */
+  awaitedCall: { readonly isOpen: boolean } | undefined;
   /** Resolves when its function has returned or thrown, even if it was abandoned. */
   settled: Promise<void> = Promise.resolve();
   /** Undefined until its function writes something. */

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { type BatchContext, batchHandler, DoNotRetry, defineWorker, RetryAfter, type SubmitOptions } from '@reeve/sdk';
@@ -98,7 +99,31 @@ test.each<[SubmitOptions, string]>([
   await expect(serve({ handlers: { bad: batchHandler({ size: 5, defaults, run: () => {} }) } })).rejects.toThrow(name);
 });
 
+const hanging = batchHandler({
+  size: 3,
+  wait: '1h',
+  defaults: { timeout: 500, retries: 0, backoff: 1 },
+  run: async (numbers: readonly number[], { signal }) => {
+    if (numbers.includes(0)) await once(signal, 'abort');
+  },
+});
+
+const HANGING_ENDS = [{ error: { code: 'timed_out' } }, { outcome: 'succeeded' }, { outcome: 'succeeded' }];
+
+test('runBatch() fails and reports only the item that hangs a call', async () => {
+  const reported: unknown[] = [];
+  const worker = defineWorker({ handlers: { hanging }, onError: (_, { payload }) => reported.push(payload) });
+  expect(await runBatch(hanging, range(3), { worker })).toMatchObject({ items: HANGING_ENDS, batches: [3, 1, 1, 1] });
+  expect(reported).toEqual([0]);
+});
+
 describe('a batch handler in a cluster', () => {
+  test('fails only the item that hangs a call, although no task has a retry', async () => {
+    const reeve = await serve({ handlers: { hanging } });
+    const tasks = await reeve.submitAll(range(3).map((payload) => ({ handler: 'hanging', payload })));
+    expect(await Promise.all(tasks.map((task) => task.finished()))).toMatchObject(HANGING_ENDS);
+  });
+
   test('gets full batches of one key, also of tasks that were submitted before its worker', async () => {
     const calls: string[] = [];
     const run = (numbers: readonly number[], { key, log }: BatchContext) => {

@@ -60,6 +60,15 @@ def test_a_hook_sees_a_timeout_and_no_cancellation(served: MemoryConsole, tmp_pa
     assert (tmp_path / "notes").read_text().splitlines() == ["outer", "outer", "TimeoutError timed_out False"]
 
 
+def test_no_hook_sees_the_timeout_of_a_shared_call(served: MemoryConsole, tmp_path: Path) -> None:
+    (file := tmp_path / "notes").touch()
+    task = served.add("hanging", tags={"file": str(file)}, bundle="one")
+    served.progress(task)
+    served.stop(task, "timed_out")
+    served.outcome(task)
+    assert file.read_text() == ""
+
+
 def test_hooks_apply_to_durable_and_batch_handlers(cluster: Cluster, tmp_path: Path) -> None:
     file, queue = tmp_path / "notes", f"q{new_task_id()}"
     with Reeve(cluster.url) as client, working(cluster, hooked_handlers, queues=queue):  # type: ignore[arg-type]

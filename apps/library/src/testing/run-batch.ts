@@ -12,6 +12,7 @@ import {
 } from '@reeve/sdk';
 import { encodePayload, findBatching, requireKnownOptions, toAttemptOptions } from '@reeve/sdk-core/in-handler';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
+import { isCrashOrHang } from '@reeve/tasks/bundles';
 import { TestExecutor } from './test-executor.ts';
 
 /** Options of `runBatch()`. */
@@ -39,7 +40,7 @@ export interface BatchRun<Result = unknown> {
 
 /**
  * Runs a batch handler as a worker would, in this process. It fills batches with the payloads in order, and splits those
- * that throw `DoNotRetry`. Nothing is retried.
+ * that throw `DoNotRetry` or time out. Nothing is retried.
  *
  * @example
  * const { items } = await runBatch(embed, ['hello', ''], { key: 'acme' });
@@ -66,10 +67,16 @@ export async function runBatch<Input, Payload, Result>(
   const batches: number[] = [];
   const call = async (batch: readonly AttemptSpec[]): Promise<void> => {
     const bundles = new BundleAttempts();
-    const joined = bundles.join(batch);
+    const [first, joined] = [batch[0] as AttemptSpec, bundles.join(batch)];
     batches.push(batch.length);
-    const ends = bundles.split(joined, await worker.run(joined));
+    const result = await worker.run(batch.length > 1 ? joined : first);
     await worker.hooks.settled();
+    if (batch.length === 1) return void results.set(first, result);
+    if (result.kind === 'failed' && isCrashOrHang(result.error)) {
+      for (const spec of batch) await call([spec]);
+      return;
+    }
+    const ends = bundles.split(joined, result);
     for (const [id, half] of Map.groupBy(ends, ([, end]) => (end.kind === 'failed' ? end.half?.id : undefined))) {
       if (id === undefined) for (const [spec, end] of half) results.set(spec, end);
       else await call(half.map(([spec]) => spec));

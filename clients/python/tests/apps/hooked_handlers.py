@@ -8,6 +8,7 @@ from collections.abc import Generator, Sequence
 from typing import Any
 
 from reeve_tasks import (
+    BatchContext,
     Context,
     DoNotRetry,
     DurableContext,
@@ -88,6 +89,12 @@ async def awaiting(what: str, context: Context) -> str:
 async def resuming(what: str, context: DurableContext) -> str:
     name = await context.step("read", lambda: act(""))
     return act(what) and name
+
+
+@batch_handler(size=2)
+async def hanging(_: Sequence[None], context: BatchContext) -> None:
+    context.progress(0, "started")
+    await asyncio.Event().wait()
 
 
 @batch_handler(size=2, wait="1s")

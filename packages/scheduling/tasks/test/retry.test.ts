@@ -109,8 +109,8 @@ describe('the failure of a call with several tasks', () => {
     expect(completeAttempt(bundled, { ...failed, isItemError: true }, moment)).toMatchObject({ status: { error } });
   });
 
-  test('uses no retry if its process has crashed', () => {
-    const crashed = { ...failed, error: { code: 'handler_exited', message: 'killed' } };
+  test.each(['handler_exited', 'timed_out'])('uses no retry after %s', (code) => {
+    const crashed = { ...failed, error: { code, message: 'killed' } };
     expect(completeAttempt(bundled, crashed, moment)).toMatchObject({
       record: { attempts: 3, workersLost: 1, workersStopped: 1, lastError: crashed.error },
     });

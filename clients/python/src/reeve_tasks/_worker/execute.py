@@ -71,7 +71,7 @@ async def _execute(run: Run, handler: Handler[Any, Any], settle: Settle, hooks: 
         span.end(outcome)
     if isinstance(outcome, dict) and run.stop_reason is None and outcome.get("again") != "later":
         _log_end(run, outcome)
-    if _has_timed_out(run):
+    if _has_timed_out(run) and "items" not in run.task:  # The tasks of a shared call are deferred.
         await _report_timeout(run, hooks, raised)
     elif run.stop_reason is None and bundle is not None and raised is None:
         for task, error, end in bundle.list_failures():

@@ -6,7 +6,7 @@ import type { FailedAttempt, TaskLogger } from '@reeve/sdk-core/handlers';
 import type { EndWait } from '@reeve/sdk-core/handlers/current-task';
 import { quoteValue, warnOnce } from '@reeve/sdk-core/in-handler';
 import type { ReplayPosition, TaskError, TaskId } from '@reeve/tasks';
-import { isCrash } from '@reeve/tasks/bundles';
+import { isCrashOrHang } from '@reeve/tasks/bundles';
 import { DEFERRALS_MAX } from '@reeve/tasks/retry';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
@@ -336,8 +336,8 @@ export class RunningAttempt {
   /** Calls `onError`, at most once for each task. The executor calls this with the failure that it reports to the worker. */
   reportFailure(failure: Failure): void {
     const { onFailure, message } = this;
-    // The tasks of a crashed call are deferred.
-    if (onFailure === undefined || (message.items !== undefined && isCrash(failure.error))) return;
+    // The tasks of such a call are deferred.
+    if (onFailure === undefined || (message.items !== undefined && isCrashOrHang(failure.error))) return;
     for (const attempt of (message.items ?? [message]).flatMap((one) => toFailedAttempt(one, failure) ?? [])) {
       this.onFailure = undefined;
       onFailure(this.#thrown === undefined ? new AttemptError(failure) : this.#thrown.value, attempt);

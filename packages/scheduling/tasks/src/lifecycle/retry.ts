@@ -4,7 +4,7 @@ import type { RestartRequest } from '../families/family-request.ts';
 import { addFailure, isCountedFailure, isSpare, type Spares, toMarkPaths } from '../limits/breaker-guard.ts';
 import { findKeptKeys, type KeyKeeper } from '../limits/kept-keys.ts';
 import { findNamedKeys, type KeyHold } from '../limits/key-holds.ts';
-import { isCrash } from '../placement/bundles.ts';
+import { isCrashOrHang } from '../placement/bundles.ts';
 import { decodeCanceller } from '../records/canceller.ts';
 import type {
   Assignment,
@@ -308,9 +308,9 @@ function completeFailure(ended: Attempt, requested: Failed, context: CompletionC
   const { guard, repeat } = assignment;
   const isCounted = guard !== undefined && isCountedFailure(result);
   const isShared = assignment.bundle !== undefined && !result.isItemError;
-  // Any task of the call may have crashed it. Each runs alone next, which shows whether it was the cause.
-  const hasCrashed = isShared && retry === 'policy' && isCrash(error);
-  const isSpared = repeat === 'repeatable' && (hasCrashed || (isCounted && isSpare(guard, ended.spares)));
+  // Each task of the call runs alone next, which shows whether it was the cause.
+  const isSuspect = isShared && retry === 'policy' && isCrashOrHang(error);
+  const isSpared = repeat === 'repeatable' && (isSuspect || (isCounted && isSpare(guard, ended.spares)));
   const isDeferral = requested.retry === 'later' || isSpared;
   const backoff = toBackoff(policy);
   const delayMs =

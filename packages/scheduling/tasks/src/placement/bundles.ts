@@ -69,9 +69,9 @@ export function toBundling(spec: TaskSpec, policy: BatchPolicy, bytes = 0): Bund
 
 const ALONE: Bundle = { id: 'alone', size: 1 };
 
-/** Whether the process of a handler has ended during an attempt. */
-export function isCrash(error: TaskError | undefined): boolean {
-  return error?.code === 'handler_exited';
+/** Whether a call has ended without a report from its handler, so that any one of its tasks may be the cause. */
+export function isCrashOrHang(error: TaskError | undefined): boolean {
+  return error?.code === 'handler_exited' || error?.code === 'timed_out';
 }
 
 /**
@@ -79,8 +79,7 @@ export function isCrash(error: TaskError | undefined): boolean {
  * alone: halving would take a crash or a timeout for each step. A single lost worker is no sign of that, because hosts fail by themselves.
  */
 export function findHalf(record: RetryRecord): Bundle | undefined {
-  const isSuspect = isCrash(record.lastError) || record.lastError?.code === 'timed_out';
-  return isSuspect || toTaskProgress(record).crashes > 1 ? ALONE : record.half;
+  return isCrashOrHang(record.lastError) || toTaskProgress(record).crashes > 1 ? ALONE : record.half;
 }
 
 export function isSamePolicy(a: BatchPolicy | undefined, b: BatchPolicy | undefined): boolean {

@@ -81,7 +81,8 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
       requireCompatibleHosts({ name, spec }, release.needs, await store.readHostReports());
     if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
     if (raw.dryRun === true) return undefined;
-    if (release !== undefined && !isUploaded) await uploadRelease(store, release, clientTls(context.settings.tls).tls);
+    if (release !== undefined && !isUploaded)
+      await uploadRelease(store, release, { ...clientTls(context.settings.tls), signal: context.stop });
     isUploaded = true;
     const { author = localIdentity(), comment, skipCheck: skipsCheck } = raw;
     return { spec, author, ...(comment !== undefined && { comment }), ...(skipsCheck && { skipsCheck }) };

@@ -14,6 +14,8 @@ const AGENT_WAIT = { tries: 25, pauseMs: 200 };
 
 type AgentAccess = Pick<HostRequest, 'token' | 'tls'>;
 
+type UploadOptions = Partial<Pick<AgentAccess, 'tls'>> & { readonly signal: AbortSignal };
+
 interface ReleaseArchive {
   readonly digest: string;
   readonly file: string;
@@ -21,11 +23,15 @@ interface ReleaseArchive {
 }
 
 /** Uploads a release to a few agents, from which the others download it. Skips agents that already have it. */
-export async function uploadRelease(fleets: Fleets, release: ReleaseArchive, tls: AgentAccess['tls']): Promise<void> {
+export async function uploadRelease(
+  fleets: Fleets,
+  release: ReleaseArchive,
+  { tls, signal }: UploadOptions,
+): Promise<void> {
   const listAgents = async () => (await fleets.readHostReports()).flatMap(({ agent }) => agent ?? []);
   let agents = await listAgents();
   for (let tries = 0; agents.length === 0 && tries < AGENT_WAIT.tries; tries += 1)
-    agents = await sleep(AGENT_WAIT.pauseMs).then(listAgents);
+    agents = await sleep(AGENT_WAIT.pauseMs, { signal }).then(listAgents);
   if (agents.length === 0) {
     const advice =
       'Run "reeve agent", or "reeve serve" with an agent, on each machine that should run workers. "reeve up" includes an agent.';
@@ -35,7 +41,10 @@ export async function uploadRelease(fleets: Fleets, release: ReleaseArchive, tls
   const problems: string[] = [];
   let copies = 0;
   for (const { host, address } of agents) {
-    const problem = await send(`${address}/releases/${release.digest}`, { token, tls }, release).catch(messageOf);
+    const problem = await send(`${address}/releases/${release.digest}`, { token, tls, signal }, release).catch(
+      messageOf,
+    );
+    signal.throwIfAborted();
     if (problem === undefined) copies += 1;
     else problems.push(`${host}: ${problem}`);
     if (copies === COPIES) return;
@@ -48,12 +57,17 @@ export async function uploadRelease(fleets: Fleets, release: ReleaseArchive, tls
 }
 
 /** Returns the error text, or undefined once the agent has the release. */
-async function send(url: string, access: AgentAccess, { file, bytes }: ReleaseArchive): Promise<string | undefined> {
-  const there = await fetchFromHost(url, { ...access, method: 'HEAD', signal: timeoutSignal(REQUEST_MS_MAX) });
+async function send(
+  url: string,
+  access: AgentAccess & UploadOptions,
+  { file, bytes }: ReleaseArchive,
+): Promise<string | undefined> {
+  const within = (ms: number) => AbortSignal.any([access.signal, timeoutSignal(ms)]);
+  const there = await fetchFromHost(url, { ...access, method: 'HEAD', signal: within(REQUEST_MS_MAX) });
   await there.arrayBuffer();
   if (there.ok) return undefined;
   const upload = { bytes, chunks: createReadStream(file) };
-  const answer = await fetchFromHost(url, { ...access, method: 'PUT', upload, signal: timeoutSignal(SEND_MS_MAX) });
+  const answer = await fetchFromHost(url, { ...access, method: 'PUT', upload, signal: within(SEND_MS_MAX) });
   const text = await answer.text();
   return answer.ok ? undefined : text;
 }

@@ -81,7 +81,8 @@ export async function readPublishedCounts(
     const record = found !== undefined && 'data' in found ? decodeCounts(found.data) : undefined;
     if (record?.epoch === primary.epoch && record.zxid >= zxid) return record;
     if (performance.now() + delayMs > deadline) return undefined;
-    await sleep(delayMs);
+    // After an abort, the next read rejects.
+    await sleep(delayMs, { signal: request.signal }).catch(() => {});
   }
 }
 

@@ -1,7 +1,7 @@
 import { eachLimited } from '@reeve/base';
 import { STORED_FORMS, type ValueCodec } from '@reeve/base/values';
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { Call, CallOptions } from '@reeve/sdk-core/connection/call';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
@@ -50,6 +50,7 @@ export interface WriteContext {
   readonly store: ScheduleStore;
   readonly library: Library;
   readonly layout: Layout;
+  readonly call: Call;
 }
 
 /** Validates schedules without a server. Rejects with `invalid_schedule`, listing every invalid one. */
@@ -116,7 +117,7 @@ export async function applyAll(
       const [current] = tries === 1 ? [before] : await store.read([schedule.name]);
       return putSchedule(context, { ...schedule, source }, { before: current, mode });
     };
-    const result = isForeign ? 'unchanged' : await retryOnConflict(put);
+    const result = isForeign ? 'unchanged' : await retryOnConflict(context.call, put);
     const next = library.compileRule(schedule)(now);
     reports[at] = { name: schedule.name, result, next: next === undefined ? [] : [next] };
   });

@@ -1,5 +1,5 @@
-import { sleep } from '@reeve/base/timers';
 import type { StoredSchedule } from '@reeve/schedules';
+import type { Call } from '@reeve/sdk-core/connection/call';
 import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { ScheduleStore, WriteResult } from '@reeve/task-store/schedules';
 import type { Layout, NewTask, TaskId } from '@reeve/tasks';
@@ -12,13 +12,14 @@ const TRIES_MAX = 20;
 const PAUSE_MS = 50;
 
 /** Repeats a read-modify-write until it meets no concurrent change. @throws WriteConflict */
-export async function retryOnConflict<T>(work: (tries: number) => Promise<T>): Promise<T> {
+export async function retryOnConflict<T>(call: Call, work: (tries: number) => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries += 1) {
     try {
       return await work(tries);
     } catch (error) {
       if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
-      await sleep(PAUSE_MS * tries * Math.random());
+      await call.pause(PAUSE_MS * tries * Math.random());
+      call.check();
     }
   }
 }
@@ -60,10 +61,10 @@ export function unknownSchedule(name: string): ReeveError {
  */
 export async function submitExtraTasks(
   store: ScheduleStore,
-  { name, parallel = 1 }: { readonly name: string; readonly parallel?: number | undefined },
+  { call, name, parallel = 1 }: { readonly call: Call; readonly name: string; readonly parallel?: number | undefined },
   buildTasks: (stored: StoredSchedule) => readonly NewTask[],
 ): Promise<TaskId | undefined> {
-  return retryOnConflict(async (tries) => {
+  return retryOnConflict(call, async (tries) => {
     const stored = await readExisting(store, name);
     const tasks = buildTasks(stored);
     const result = tasks.length === 0 ? 'written' : await store.submit(stored, tasks, parallel);

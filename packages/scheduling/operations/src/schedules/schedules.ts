@@ -1,6 +1,6 @@
 import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import { audited, toAuthor } from '@reeve/sdk-core/audit/audited';
-import type { CallOptions } from '@reeve/sdk-core/connection/call';
+import type { Call, CallOptions } from '@reeve/sdk-core/connection/call';
 import type { Session } from '@reeve/sdk-core/connection/session-access';
 import { decryptReport, encryptSpec } from '@reeve/sdk-core/encryption/tasks';
 import { UsedIdFinder } from '@reeve/sdk-core/history/used-ids';
@@ -57,7 +57,7 @@ const AUTHOR_LENGTH_MAX = 1_000;
 
 type Change = (context: WriteContext, before: StoredSchedule | undefined) => Promise<PutResult>;
 
-type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T>;
+type Work<T> = (store: ScheduleStore, library: Library, scan: Scan & { readonly call: Call }) => Promise<T>;
 
 /** Manages schedules, which submit tasks at recurring times. */
 export class Schedules {
@@ -146,10 +146,10 @@ export class Schedules {
     const at = Date.now();
     const taskId = id === undefined ? newTaskId() : taskIdOf(id);
     return audited(this.#session, describeCall('run', name), () =>
-      this.#run(options, async (store, { buildTickSpec, findOwnProgress, findPeriodStart }) => {
+      this.#run(options, async (store, { buildTickSpec, findOwnProgress, findPeriodStart }, { call }) => {
         if (id !== undefined && (await this.#usedIds.find([taskId], options))?.archived.has(taskId)) return { taskId };
         const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
-        const takenBy = await submitExtraTasks(store, { name }, ({ schedule, ticks, czxid }) => {
+        const takenBy = await submitExtraTasks(store, { call, name }, ({ schedule, ticks, czxid }) => {
           const previousAt = findPeriodStart(schedule, findOwnProgress(ticks?.record, czxid), at);
           const spec = buildTickSpec(schedule, { ...tick, ...(previousAt !== undefined && { previousAt }) }, at);
           return [{ taskId, spec }];
@@ -175,7 +175,7 @@ export class Schedules {
       plan ??= await planBackfill(await readExisting(store, name), backfill, lookup);
       const ticks = plan;
       if (mode !== 'dry')
-        await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>
+        await submitExtraTasks(store, { call: scan.call, name, parallel }, ({ schedule }) =>
           buildBackfillTasks(schedule, ticks, { library, parallel }),
         );
       return ticks.map(({ report }) => report);
@@ -213,8 +213,8 @@ export class Schedules {
     const { tasks, ...options } = takeOptions(given, 'schedules.delete()', ['tasks']);
     requireChoice(tasks, 'tasks', ['cancel']);
     await audited(this.#session, describeCall('delete', name), () =>
-      this.#run(options, async (store, _, { client, layout, request }) => {
-        const unfinished = await retryOnConflict(async () => {
+      this.#run(options, async (store, _, { client, layout, request, call }) => {
+        const unfinished = await retryOnConflict(call, async () => {
           const stored = await readExisting(store, name);
           await requireWritten(store.remove(stored), layout);
           return stored.ticks?.record.unfinished ?? [];
@@ -239,7 +239,9 @@ export class Schedules {
     const isChange = (reports: readonly ApplyReport[]) => options.mode !== 'dry' && reports.some(isChanged);
     const facts = { by: by[0], about: { names: wanted.map(({ name }) => name) }, isChange };
     return audited(this.#session, { action: 'schedule.apply', call: 'schedules.apply()', ...facts }, () =>
-      this.#run(options, (store, library, { layout }) => applyAll({ store, library, layout, by }, wanted, options)),
+      this.#run(options, (store, library, { layout, call }) =>
+        applyAll({ store, library, layout, call, by }, wanted, options),
+      ),
     );
   }
 
@@ -256,9 +258,9 @@ export class Schedules {
   /** Runs a read-modify-write, and repeats it after a concurrent change. */
   async #change(name: string, options: CallOptions, change: Change): Promise<PutReport> {
     const report = await this.#run(options, (store, library, scan) =>
-      retryOnConflict(async () => {
+      retryOnConflict(scan.call, async () => {
         const [before] = await store.read([name]);
-        const result = await change({ store, library, layout: scan.layout }, before);
+        const result = await change({ store, library, layout: scan.layout, call: scan.call }, before);
         return { ...(await readReport(store, name, { library, scan })), result };
       }),
     );
@@ -273,11 +275,11 @@ export class Schedules {
 
   #run<T>(options: CallOptions | undefined, work: Work<T>): Promise<T> {
     const { connection, layout } = this.#session;
-    return connection.run(async (client, request) => {
+    return connection.run(async (client, request, call) => {
       // Applications without schedules do not load these modules.
       const library = await import('@reeve/schedules');
       const stores = await import('@reeve/task-store/schedules');
-      return work(new stores.ScheduleStore(client, layout, request), library, { client, layout, request });
+      return work(new stores.ScheduleStore(client, layout, request), library, { client, layout, request, call });
     }, options);
   }
 }

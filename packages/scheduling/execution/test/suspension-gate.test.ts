@@ -62,6 +62,22 @@ describe('checkSuspension()', () => {
     expect(await check(suspension)).toEqual({ kind: 'suspend' });
   });
 
+  test('reads the ancestors again after a failed try, because one may have released its key', async () => {
+    const { check, layout } = await openGate();
+    const [parent, taskId, child] = [sleeping.taskId, idOf(2), idOf(3)];
+    await client.create(layout.task(taskId), encodeSpec(specOf({ parent })));
+    await client.create(layout.task(child), encodeSpec(specOf({ keys: [SERIAL] })));
+    const suspension = { ...sleeping, taskId, parent, wake: { allOf: [child] } };
+    expect(await check(suspension)).toEqual({ kind: 'suspend', blockedSince: expect.any(Number) });
+    const failing = jest.spyOn(WaitChecker.prototype, 'check').mockImplementationOnce(async () => {
+      await client.create(layout.status(parent), encodeStatus({ outcome: 'cancelled', attempts: 0, finishedAt: 1 }));
+      throw new Error('The connection was lost');
+    });
+    expect(await check(suspension)).toEqual({ kind: 'suspend' });
+    expect(failing).toHaveBeenCalledTimes(1);
+    failing.mockRestore();
+  });
+
   test('finds a child that has taken over the deduplication key of a parent that is cleaning up', async () => {
     const { check, layout } = await openGate();
     const child = idOf(2);

@@ -19,7 +19,7 @@ module.exports = {
       { path: `^apps/(?!(?:${COMMANDS}|library)/)([^/]+)/src/` },
       { path: '^apps/', pathNot: '^apps/$1/' },
     ),
-    forbid('cli-does-not-import-the-store', { path: '^apps/cli/' }, { path: `${SCHEDULING}/task-store/` }),
+    forbid('cli-does-not-import-the-store', { path: '^apps/(cli|command)/' }, { path: `${SCHEDULING}/task-store/` }),
     // A package import goes through the exports of its package.json; a relative path would bypass them.
     forbid(
       'only-entry-points-of-other-packages',

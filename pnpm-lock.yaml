@@ -617,9 +617,6 @@ importers:
       '@reeve/storage':
         specifier: workspace:*
         version: link:../../packages/coordination/storage
-      '@reeve/task-store':
-        specifier: workspace:*
-        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks

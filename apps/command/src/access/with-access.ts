@@ -17,7 +17,7 @@ export async function withAccess<T>(
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
       // Roles can be granted before the first master has created the root znode.
-      const { ensureRoot } = await import('../ensure-root.ts');
+      const { ensureRoot } = await import('@reeve/operations/namespaces/namespace-roots');
       await ensureRoot(client, root);
       return work(store, context.signal, client);
     }

@@ -1,15 +1,7 @@
-import { hostname, userInfo } from 'node:os';
+import { hostname } from 'node:os';
+import { userName } from '@reeve/base/platform';
 
 /** Returns user@host, recorded as the author of changes. */
 export function localIdentity(): string {
   return `${userName()}@${hostname()}`;
-}
-
-/** Falls back to the uid, because a user in a container may have no name. */
-export function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return String(process.getuid?.() ?? 'unknown');
-  }
 }

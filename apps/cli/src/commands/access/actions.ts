@@ -181,7 +181,7 @@ function followRoles(own: RoleHolders, { before, after }: Record<'before' | 'aft
 async function createCluster(context: Context, roles: RoleHolders): Promise<void> {
   const { root, place } = context.settings;
   if (root !== place.root) return;
-  const { createRootWithRoles } = await import('@reeve/command/ensure-root');
+  const { createRootWithRoles } = await import('@reeve/command/access/create-root');
   await withClient(context, (client) => createRootWithRoles(client, { root, roles, signal: context.signal }));
 }
 

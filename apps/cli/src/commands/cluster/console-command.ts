@@ -117,11 +117,11 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const running = await startService(context, { ...raw, logger }, async () => {
     await checkNamespace(context);
     if (!raw.sharedKey) return runConsole(options);
-    const { ensureRoot } = await import('@reeve/command/ensure-root');
+    const { ensureRoot } = await import('@reeve/operations/namespaces/namespace-roots');
     const { root } = context.settings;
     const shared = await withClient(context, async (client) => {
       // The console may start before the first master.
-      if ((await client.exists(root)) === undefined) await ensureRoot(client, root);
+      await ensureRoot(client, root);
       return deriveSharedSecret(client, root, auth);
     });
     return runConsole({ ...options, secret: shared });

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
+import { userName } from '@reeve/base/platform';
 import { CliError, usageError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
 import { inputName, isStandardInput } from '@reeve/command/input/contents';
-import { userName } from '@reeve/command/input/local-identity';
 import { readText } from '@reeve/command/input/text-input';
 import { count } from '@reeve/command/output/format';
 import type { Output } from '@reeve/command/output/output';

@@ -1,5 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { NamespaceStore } from '@reeve/task-store';
+import { createRoot, NamespaceStore } from '@reeve/task-store';
+import { Layout } from '@reeve/tasks';
 import { type NamespaceLocation, namespaceRoot } from '@reeve/tasks/namespace-name';
 
 export interface NamespaceRoot {
@@ -10,6 +11,11 @@ export interface NamespaceRoot {
 /** Rejects with `namespace_unknown` unless the namespace exists. */
 export async function assertNamespaceExists(client: Coordination, place: NamespaceLocation): Promise<void> {
   await new NamespaceStore(client, place.root).existing(place.namespace);
+}
+
+/** Creates the root znode as the first master would, unless it exists. Rejects with `roles_required` if it must not be open. */
+export function ensureRoot(client: Coordination, root: string): Promise<void> {
+  return createRoot(client, new Layout(root));
 }
 
 /** Lists the namespaces of the cluster at `root`, the default one first. */

@@ -11,6 +11,11 @@ import { reeve } from '../fleet.ts';
 const handlers = fileURLToPath(new URL('../fixtures/cli-handlers.mjs', import.meta.url));
 /** A name that every shell would expand unless it is quoted. */
 const ODD = `it's $HOME: "a" \`b\` !1 *`;
+/** Completion waits half a second for names, which a loaded machine can exceed. This makes it half a minute. */
+const SLOW_TIMERS = {
+  NODE_OPTIONS:
+    "--import=data:text/javascript,if(process.argv[2]==='__complete'){const{setTimeout}=globalThis;globalThis.setTimeout=(run,ms)=>setTimeout(run,60*ms)}",
+};
 let address = '';
 
 beforeAll(async () => {
@@ -25,14 +30,14 @@ beforeAll(async () => {
   const paths = ['/odd', `/odd/${ODD}`, '/reeve/locks', '/reeve/locks/night:ly'];
   for (const path of paths) await client.create(path, Buffer.from('found it'));
   await client.close();
-  await run('submit', 'add', '--queue', 'mail');
-  await run('config', 'set', 'shop/max=3', 'shop/min=1');
-  await run('queue', 'put', 'par:cels', 'a');
-  await run('schedules', 'put', 'nightly', '--cron', '@daily', '--', 'ls');
+  await run(['submit', 'add', '--queue', 'mail']);
+  await run(['config', 'set', 'shop/max=3', 'shop/min=1']);
+  await run(['queue', 'put', 'par:cels', 'a']);
+  await run(['schedules', 'put', 'nightly', '--cron', '@daily', '--', 'ls']);
 }, 90_000);
 
-async function run(...words: readonly string[]): Promise<TestProcess> {
-  const child = new TestProcess(reeve(...words), { env: { REEVE_CONNECT: address } });
+async function run(words: readonly string[], env = {}): Promise<TestProcess> {
+  const child = new TestProcess(reeve(...words), { env: { ...env, REEVE_CONNECT: address } });
   expect({ ...(await child.exited), stderr: child.stderr }).toMatchObject({ code: 0 });
   return child;
 }
@@ -54,14 +59,9 @@ describe('names from the running cluster', () => {
     ['lock --shared ', ['night:ly']],
     ['znode get /odd/', [`/odd/${ODD}`]],
   ])('are offered after "reeve %s"', async (line, names) => {
-    const told = async () => {
-      const { stdout } = await run('__complete', 'zsh', ...line.split(' '));
-      const [, ...rows] = stdout.trimEnd().split('\n');
-      expect(rows.map((row) => row.split('\t')[0])).toEqual(names);
-      return true;
-    };
-    // On a loaded machine the lookup may time out. A user would press Tab again.
-    await eventually(told, { what: `${names} are offered`, deadlineMs: 30_000 });
+    const { stdout } = await run(['__complete', 'zsh', ...line.split(' ')], SLOW_TIMERS);
+    const [, ...rows] = stdout.trimEnd().split('\n');
+    expect(rows.map((row) => row.split('\t')[0])).toEqual(names);
   });
 
   test('are fetched from the address on the command line, and omitted silently if it is unreachable', async () => {
@@ -70,7 +70,7 @@ describe('names from the running cluster', () => {
     await eventually(() => mute.listening, { what: 'the unresponsive server listens' });
     const asked = new Promise((resolve) => mute.once('connection', resolve));
     const { port } = mute.address() as { port: number };
-    const { stdout, stderr } = await run('__complete', 'zsh', 'znode', 'get', '-c', `127.0.0.1:${port}`, '/');
+    const { stdout, stderr } = await run(['__complete', 'zsh', 'znode', 'get', '-c', `127.0.0.1:${port}`, '/']);
     await asked;
     expect({ stdout, stderr }).toEqual({ stdout: 'open\n', stderr: '' });
   });
@@ -98,7 +98,7 @@ describe.each(['bash', 'zsh', 'fish'].filter((shell) => isInstalled(shell) && is
     writeFileSync(join(bin, 'reeve'), `#!/bin/sh\nexec '${reeve().join("' '")}' "$@"\n`);
     chmodSync(join(bin, 'reeve'), 0o755);
     const PATH = `${bin}${delimiter}${process.env.PATH}`;
-    const env = { PATH, HOME: home, TERM: 'xterm', REEVE_CONNECT: address, NO_COLOR: '1' };
+    const env = { ...SLOW_TIMERS, PATH, HOME: home, TERM: 'xterm', REEVE_CONNECT: address, NO_COLOR: '1' };
     execFileSync(shell, ['-c', installing(shell)], { env: { ...process.env, ...env } });
     terminal = new TestProcess(['script', '-qec', `${shell} -i`, '/dev/null'], { env, answer: () => undefined });
     await terminal.line(/\S/);

@@ -1,4 +1,6 @@
+import { hash } from 'node:crypto';
 import { beforeAll, expect, test } from '@jest/globals';
+import { AccessStore } from '@reeve/access';
 import { deferred, silent } from '@reeve/base';
 import type { TransactionPart } from '@reeve/client';
 import {
@@ -18,8 +20,8 @@ import {
 import { AuditLogStore } from '@reeve/task-store/audit';
 import { childId } from '@reeve/task-store/child-id';
 import { type MigrationOptions, migrate, prepareMigration } from '@reeve/task-store/migration';
-import { decodeRecord, encodeRecord, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
-import { atTestEnd, eventually } from '@reeve/testkit';
+import { decodePrimary, decodeRecord, encodeRecord, SPEC_DEFAULTS, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { atTestEnd, eventually, eventuallyPasses } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();
@@ -31,6 +33,7 @@ beforeAll(async () => {
 });
 
 const toJson = (value: unknown) => Buffer.from(JSON.stringify(value));
+const hashEntryName = (name: string) => hash('sha256', JSON.stringify(name), 'base64url').slice(0, 22);
 const steps = { a: { task: { handler: 'echo' } }, b: { task: { handler: 'echo' } } };
 const WORKFLOW = { kind: 'handler', handler: 'workflow:w', payload: { workflow: { steps } } } as const;
 
@@ -62,6 +65,15 @@ async function addOldData(stage: Stage) {
   await addBucket(client, layout.steps, durable);
   await client.create(layout.stepsOf(durable), encodeRecord('journal', { submittedAt: 0, firstRun: 0, run: 0 }));
   const ownId = await submitAs(stage, newId(), { parent: durable, attached: true });
+  const failedChild = { state: 'failed', order: 2, value: { taskIds: [ownId] } } as const;
+  for (const entry of [
+    { name: 'charge', order: 1 },
+    { name: 'reeve:order of failure x', ...failedChild },
+    { name: 'reeve:order of earlier runs' },
+  ]) {
+    const path = `${layout.stepsOf(durable)}/${hashEntryName(entry.name)}`;
+    await client.create(path, encodeRecord('step', { kind: 'step', state: 'succeeded', startedAt: 1, ...entry }));
+  }
   await addBucket(client, layout.signals, workflow);
   await client.create(layout.signalsOf(workflow), null);
   const send = (name: string) =>
@@ -148,6 +160,30 @@ test('the next master completes a migration that was killed after any write', as
   }
   expect(writes).toBeGreaterThan(8);
 }, 120_000);
+
+test('a master with only its role says what blocks the migration, and completes it after the ACLs are renewed', async () => {
+  const stage = await openOldStage();
+  const { client, layout } = stage;
+  const ids = await addOldData(stage);
+  const [operator, master] = [`ada:${'a'.repeat(20)}`, `masters:${'m'.repeat(20)}`];
+  const toId = (login: string) => `${login.split(':')[0]}:${hash('sha1', login, 'base64')}`;
+  await client.addAuth('digest', Buffer.from(operator));
+  const access = new AccessStore(client, layout.root);
+  await access.grant('operator', [`digest:${toId(operator)}`]);
+  await access.grant('master', [`digest:${toId(master)}`]);
+  await access.apply();
+  const readOnly = { perms: 1, id: { scheme: 'world', id: 'anyone' } };
+  const all = { perms: 31, id: { scheme: 'digest', id: toId(operator) } };
+  await client.setAcl(`${layout.stepsOf(ids.durable)}/${hashEntryName('charge')}`, [readOnly, all]);
+  await stage.master('m', { auth: [{ scheme: 'digest', auth: master }] });
+  const readFailure = async () => decodePrimary((await client.getData(layout.primary)).data)?.failing?.reason;
+  await eventually(async () => (await readFailure())?.includes('reeve access apply'), {
+    what: 'the primary publishes the reason',
+    deadlineMs: 50_000,
+  });
+  await access.apply();
+  await eventuallyPasses(() => expectMigrated(stage, ids));
+}, 90_000);
 
 test('a deposed primary migrates nothing', async () => {
   const stage = await openOldStage();

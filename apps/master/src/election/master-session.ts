@@ -269,6 +269,7 @@ export class MasterSession {
     } catch (error) {
       const waitMs = this.#migrator.findWaitMs(error);
       if (waitMs === undefined) throw error;
+      if (this.#migrator.hasRun) this.#countFailure(messageOf(error));
       this.#become('backup');
       if (!this.#isStopped) this.#retry = setTimeout(() => this.#reconcile(), waitMs);
     }

@@ -26,6 +26,11 @@ export class Migrator {
     this.#options = options;
   }
 
+  /** Whether the last attempt got as far as taking over, so that this master appears as the primary. */
+  get hasRun(): boolean {
+    return this.#hasRun;
+  }
+
   /** Returns whether the data has to be migrated. @throws TaskStoreError */
   check(): Promise<boolean> {
     this.#hasRun = false;

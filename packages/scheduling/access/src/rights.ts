@@ -71,8 +71,9 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'cancels/*/*': { master: 'w', submitter: 'w' },
     steps: { worker: 'c' },
     'steps/*': { master: 'd', worker: 'c' },
-    'steps/*/*': { master: 'd', worker: 'cdw' },
-    'steps/*/*/*': { worker: 'w' },
+    // A migration rewrites journals.
+    'steps/*/*': { master: 'cd', worker: 'cdw' },
+    'steps/*/*/*': { master: 'w', worker: 'w' },
     links: { master: 'c', worker: 'c' },
     'links/*': { master: 'cd', worker: 'c' },
     // Masters create records in a migration, and add the children that a retry leaves to the worker.

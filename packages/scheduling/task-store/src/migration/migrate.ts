@@ -80,7 +80,7 @@ export async function migrate({ client, layout, store, onStep }: MigrationOption
   } catch (error) {
     const code =
       error instanceof TaskStoreError && error.facts.code === 'not_initialisable' ? error.facts.reason : codeOf(error);
-    if (code === 'no_auth') throw block('The ACLs deny a write. As an operator, run "reeve access apply".');
+    if (code === 'no_auth') throw block(`As an operator, run "reeve access apply". ${messageOf(error)}`);
     if (code === 'quota_exceeded' || code === 'throttled_op') throw block(`${messageOf(error)} Raise the limit.`);
     throw error;
   }

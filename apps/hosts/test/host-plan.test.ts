@@ -45,7 +45,7 @@ test.each<[string, Host, boolean]>([
   ['an unchanged host', createHost('a'), false],
   ['a new certificate', createHost('a', { 'tls.pem': 'two' }), false],
   ['a new setting', createHost('a', { 'zoo.cfg': 'two' }), true],
-  ['another version', createHost('a', {}, { version: '1.0.0' }), true],
+  ['another version', createHost('a', {}, { version: '1.0.0', major: 1 }), true],
   ['a stopped service', createHost('a', {}, { isActive: false }), true],
   ['a host that has the files, but was never healthy with them', createHost('a', {}, { started: undefined }), true],
 ])('needsStart() for %s', (_, host, expected) => {
@@ -59,7 +59,7 @@ test('listUnrecorded() lists the files that match the directory without a record
 
 describe('requireSafeInstall()', () => {
   const edited = createHost('a', {}, { files: toSums({ ...INSTALLED, 'zoo.cfg': 'edited' }) });
-  const older = createHost('a', {}, { version: '1.0.0' });
+  const older = createHost('a', {}, { version: '1.0.0', major: 1 });
   const withSqlite = (host: Host): Host => ({ ...host, history: 'sqlite' });
 
   test.each<[readonly Host[], RegExp]>([
@@ -78,7 +78,14 @@ describe('requireSafeInstall()', () => {
     const repeated = { ...edited, files: toFiles({ ...INSTALLED, 'zoo.cfg': 'edited' }) };
     expect(() => requireSafeInstall([repeated], OPTIONS)).not.toThrow();
     expect(() => requireSafeInstall([edited], { ...OPTIONS, overwrite: true })).not.toThrow();
-    expect(() => requireSafeInstall([older], { ...OPTIONS, upgrade: true })).not.toThrow();
+  });
+
+  test('upgrades a running host within its major version, and otherwise only a stopped one', () => {
+    const upgrade = (host: Host, version: string) => () =>
+      requireSafeInstall([host], { ...OPTIONS, version, upgrade: true });
+    expect(upgrade(older, '1.3.0')).not.toThrow();
+    expect(upgrade(older, '2.0.0')).toThrow('a runs Reeve 1.x, which cannot share a cluster with 2.0.0');
+    expect(upgrade(createHost('a', {}, { version: '1.0.0', major: 1, isActive: false }), '2.0.0')).not.toThrow();
   });
 });
 

@@ -12,7 +12,7 @@ import { installRest, prepareHosts, recordHealthy, restartHosts } from './rollou
 
 /** Makes the named hosts, or all, match the directory. @throws CliError */
 export async function applyHosts(deployment: Deployment, names: readonly string[] = []): Promise<void> {
-  const { version } = deployment.options;
+  const { version, upgrade } = deployment.options;
   const hosts = await deployment.inspectAll(names);
   requireSafeInstall(hosts, deployment.options);
   // Mark the directory as deployed, so that `reeve rotate finish` does not withdraw secrets that hosts still use.
@@ -29,6 +29,8 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
       await installRest(deployment, host);
       await refill(host);
     },
+    // After a stop, workers wait for the migration of the data, which needs the new ACLs.
+    ...(upgrade && status === 'no_quorum' && { beforeWorkers: () => renewAcls(deployment) }),
     onHealthy: (host) => recordHealthy(deployment, host),
   });
   const others = hosts.filter((host) => !pending.includes(host));
@@ -36,9 +38,11 @@ export async function applyHosts(deployment: Deployment, names: readonly string[
   for (const { address } of others) await deployment.report(address, 'healthy', 'healthy');
   if (!isComplete) return;
   await deployment.save(markApplied(deployment.files));
-  if (!deployment.options.upgrade) return;
-  // A new version may add znodes that need their ACLs.
-  const { operator } = deployment;
+  if (upgrade) await renewAcls(deployment);
+}
+
+/** A new version may add znodes, or give a role another right. */
+async function renewAcls({ operator }: Deployment): Promise<void> {
   await withAccess(operator, async (own, signal, client) => {
     const renew = async ({ store }: Pick<NamespaceAccess, 'store'>) =>
       (await store.read({ signal })).state === 'planned' ? {} : store.apply({ signal });

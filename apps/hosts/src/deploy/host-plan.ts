@@ -92,6 +92,13 @@ export function requireSafeInstall(
       const advice = `Use the command of that version, or run "reeve cluster apply --upgrade" to install ${version}.`;
       throw refusal(`${address} has Reeve ${state.version}, but this command is ${version}`, advice);
     }
+    // Only a major version raises the protocol number.
+    if (state.major !== undefined && state.major !== Number.parseInt(version, 10) && isRunning(host)) {
+      throw refusal(
+        `${address} runs Reeve ${state.major}.x, which cannot share a cluster with ${version}`,
+        'Take a backup, run "systemctl disable --now" for the units of Reeve on every host, and run the command again.',
+      );
+    }
     const twin = hosts.find((other) => other !== host && findAgentName(other) === findAgentName(host));
     if (twin !== undefined) {
       const advice = 'Only one of them would run fleet workers. Rename one, or set agent.host in its reeve.yaml.';

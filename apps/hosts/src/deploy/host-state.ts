@@ -27,6 +27,8 @@ export interface HostState {
   readonly name: string;
   /** The version that /opt/reeve/current points to. */
   readonly version: string | undefined;
+  /** The major version of that package. A directory that was made by hand may have any name. */
+  readonly major: number | undefined;
   /** Whether `reeve.service` runs, or is being restarted. */
   readonly isActive: boolean;
   /** The separate units that are enabled or running. */
@@ -45,6 +47,8 @@ export interface HostState {
 export function inspectionScript({ dataDir, historyDir }: DataPaths): Script {
   const lines = `echo "name $(hostname)"
 [ ! -e /opt/reeve/current ] || echo "version $(basename "$(readlink -f /opt/reeve/current)")"
+manifest=/opt/reeve/current/node_modules/reeve/package.json
+[ ! -e $manifest ] || echo "major $(node -p "parseInt(require('$manifest').version)")"
 echo "service $(systemctl is-active reeve)"
 for unit in ${SEPARATE_UNITS.join(' ')}; do
   if systemctl --quiet is-enabled $unit 2>/dev/null || systemctl --quiet is-active $unit; then echo "unit $unit"; fi
@@ -67,6 +71,7 @@ export function parseHostState(output: string): HostState {
   return {
     name: all('name')[0] ?? '',
     version: all('version')[0],
+    major: all('major').map(Number)[0],
     isActive: ['active', 'activating', 'reloading'].includes(all('service')[0] ?? ''),
     separateUnits: all('unit'),
     dropIns: all('drop-in'),

@@ -90,8 +90,13 @@ export async function startHost(deployment: Deployment, host: Host): Promise<voi
 }
 
 /** Waits for hosts that were started together, and for their fleet workers. @throws CliError */
-export async function finishStarts(deployment: Deployment, hosts: readonly Host[]): Promise<void> {
+export async function finishStarts(
+  deployment: Deployment,
+  hosts: readonly Host[],
+  beforeWorkers?: () => Promise<void>,
+): Promise<void> {
   for (const host of hosts) await awaitHealth(deployment, host);
+  await beforeWorkers?.();
   for (const host of hosts) await resumeWorkers(deployment, host, NO_WORKERS);
 }
 
@@ -103,6 +108,8 @@ export async function recordHealthy(deployment: Deployment, host: Host): Promise
 
 export interface RestartSteps {
   readonly whileStopped: WhileStopped;
+  /** Runs when the hosts that were down are healthy, and before their fleet workers are awaited. */
+  readonly beforeWorkers?: () => Promise<void>;
   readonly onHealthy: (host: Host) => Promise<void>;
 }
 
@@ -121,7 +128,7 @@ export async function restartHosts(deployment: Deployment, hosts: readonly Host[
   const isUnreachable = ({ address }: Host) => findMember(address)?.state === 'unreachable';
   requireReallyDown(hosts.filter((host) => isUnreachable(host) && isRunning(host)));
   for (const host of down) await cycle(deployment, host, steps);
-  await finishStarts(deployment, down);
+  await finishStarts(deployment, down, steps.beforeWorkers);
   for (const host of down) await steps.onHealthy(host);
   const serving = hosts.filter(isServing).map(async (host) => ({
     host,

@@ -14,7 +14,15 @@ import { ReeveError } from '@reeve/sdk-core/reeve-error';
 import type { RetryFlags } from '@reeve/sdk-core/results/task-handle';
 import { invalidArgument } from '@reeve/sdk-core/submit/argument-checks';
 import { type IndexFilter, type LeftOutTask, TaskIdList, type TaskIndex } from '@reeve/task-index';
-import { findOnceMarked, findReplaced, hasBegun, readFamilyOutlines, readKeys, type TaskLog } from '@reeve/task-store';
+import {
+  findOnceMarked,
+  findReplaced,
+  hasBegun,
+  readFamilyOutlines,
+  readKeys,
+  requireCurrentData,
+  type TaskLog,
+} from '@reeve/task-store';
 import { findValue, isLatestOnly, isSuperseded, type TaskId } from '@reeve/tasks';
 import { Ancestry } from './ancestry.ts';
 import { NameTally } from './name-tally.ts';
@@ -151,6 +159,7 @@ export class RetryScope {
 
   async #visit(taskIds: readonly TaskId[], signal: AbortSignal, visit: (log: TaskLog) => Promise<void>): Promise<void> {
     const { connection, layout } = this.#session;
+    await connection.run((client, request) => requireCurrentData(client, layout, request), { signal });
     const tasks = await connection.run((client, request) => readFamilyOutlines({ client, layout }, taskIds, request), {
       signal,
     });

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { LIBRARY, OUT, PORTABLE, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
 import { PackageError } from './package-error.ts';
@@ -43,6 +43,28 @@ const PURE_LIBRARIES: Plugin = {
         ? { external: true, sideEffects: false }
         : undefined,
     );
+  },
+};
+
+/**
+ * esbuild makes a chunk for each set of importers, and Node.js spends more time per file than on the code of a small one. It does
+ * not know that program.ts is loaded before any command, so this makes each lazy import of a command depend on it. The modules
+ * of program.ts then share their importers, and so one chunk.
+ */
+const ONE_PROGRAM_CHUNK: Plugin = {
+  name: 'one-program-chunk',
+  setup({ onResolve, onLoad, resolve }) {
+    const namespace = 'command';
+    onResolve({ filter: /^(\.|@reeve\/)/ }, async ({ path, kind, importer, resolveDir }) => {
+      const isInCommand = /apps[\\/](cli|command|serve|hosts|backup)[\\/]src[\\/](?!main\.ts)/.test(importer);
+      if (kind !== 'dynamic-import' || !isInCommand) return undefined;
+      const target = await resolve(path, { kind: 'import-statement', resolveDir });
+      return { path: relative(ROOT, target.path), namespace, errors: target.errors };
+    });
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `import './apps/cli/src/program.ts'; export * from ${JSON.stringify(`./${path}`)};`,
+      resolveDir: ROOT,
+    }));
   },
 };
 
@@ -103,7 +125,7 @@ export async function bundle(): Promise<readonly Metafile[]> {
       ...common,
       entryPoints: { ...LIBRARY, ...PROGRAMS },
       splitting: true,
-      plugins: [LAZY_STRING_WIDTH, PURE_LIBRARIES],
+      plugins: [ONE_PROGRAM_CHUNK, LAZY_STRING_WIDTH, PURE_LIBRARIES],
       chunkNames: 'chunks/[name]-[hash]',
     }),
     ...Object.entries(RUNNERS).map(([name, source]) =>

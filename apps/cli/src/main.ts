@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
 import { stopSignal } from '@reeve/command/processes/stop-signal';
+import { cacheCompiledCode } from './processes/compile-cache.ts';
 import { exitWhenFlushed } from './processes/exit-when-flushed.ts';
 import { redactSecrets } from './processes/redact-secrets.ts';
 
@@ -21,6 +22,7 @@ exitWhenFlushed(process, stop);
 /** Imports the program lazily, so that `--version` stays fast. */
 async function main(): Promise<number> {
   if (process.pid === 1) (await import('./processes/pid1.ts')).moveBelowReaper();
+  cacheCompiledCode(import.meta.dirname);
   const { run } = await import('./program.ts');
   return run(argv, { version, stop });
 }

@@ -1,9 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@jest/globals';
-import { startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
-import { sourcesIn } from '../bundle.ts';
+import { startReeveCoordinator, TestProcess, temporaryDirectory, thisBuild } from '@reeve/testkit';
+import { findProgramChunk, sourcesIn } from '../bundle.ts';
 import { reeve } from '../fleet.ts';
 
 const noteLoaded = fileURLToPath(new URL('../fixtures/note-loaded.mjs', import.meta.url));
@@ -39,6 +39,19 @@ test('--help loads the command definitions, but no client, server or schema libr
     ...['zod', 'pino', 'fastify', 'yaml'],
   ];
   expect(packages.filter((name) => large.includes(name))).toEqual([]);
+});
+
+test('the program is loaded from a few chunks', () => {
+  expect(readFileSync(findProgramChunk(), 'utf8').match(/chunk-\w+\.js/g)?.length).toBeLessThan(15);
+});
+
+test('compiled code is cached for the owner of the installation, and not in the temporary directory', async () => {
+  const TMPDIR = temporaryDirectory();
+  await new TestProcess(reeve('status', '--help'), { env: { TMPDIR } }).exited;
+  const cache = join(thisBuild.directory, 'dist/.cache');
+  expect(statSync(cache).mode & 0o777).toBe(0o700);
+  expect(readdirSync(cache, { recursive: true }).length).toBeGreaterThan(1);
+  expect(readdirSync(TMPDIR)).toEqual([]);
 });
 
 test('task commands do not load the schedule code', async () => {

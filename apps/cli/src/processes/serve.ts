@@ -1,3 +1,4 @@
+import { flushCompileCache } from 'node:module';
 import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { CliError } from '@reeve/command/cli-error';
 import type { Context } from '@reeve/command/context';
@@ -30,6 +31,8 @@ export interface Service {
 export async function serve({ output, stop }: Context, service: Service): Promise<ExitCode> {
   const parentGone = new AbortController();
   onParentGone(() => parentGone.abort());
+  // Node.js would write the cache only at exit, and the restart after a crash needs it most.
+  flushCompileCache();
   answerProbes(service.probe);
   await sendToParent({ kind: 'ready', facts: service.facts });
   await output.show(service.facts, () => service.message);

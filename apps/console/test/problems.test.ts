@@ -140,3 +140,12 @@ test('summarizeProblems() keeps five lines of each code', () => {
   expect(summarize(1_000).slice(4)).toMatchObject([{ tasks: 1_992, page: '/failures' }, { code: 'paused' }]);
   expect(new Set(summarize(1_000).map(({ key }) => key)).size).toBe(6);
 });
+
+test('findProblems() and summarizeProblems() mark each figure from a sample', () => {
+  const stuck = Array.from({ length: 6 }, (_, at) => group('queue_not_served', { message: `q${at}`, tasks: 10 }));
+  const waiting = [group('change_not_deployed', { tasks: 10 }), ...stuck, group('slots_busy', { dueAt: 0 })];
+  const list = (sampling: { isSampled: boolean }) =>
+    summarizeProblems(find({ waiting, ...sampling }), sampling).map(({ message }) => /~\d|sampled/.test(message));
+  expect(list({ isSampled: true })).toEqual(Array(7).fill(true));
+  expect(list({ isSampled: false })).toEqual(Array(7).fill(false));
+});

@@ -61,13 +61,13 @@ export function gradeProblem({ code }: Pick<Problem, 'code'>): 'critical' | 'war
 }
 
 /** Keeps `shown` problems of each code and sums up the others, so that a widespread problem does not hide the rest. */
-export function summarizeProblems(problems: readonly Problem[], shown = 4): Problem[] {
+export function summarizeProblems(problems: readonly Problem[], { shown = 4, isSampled = false } = {}): Problem[] {
   return [...Map.groupBy(problems, ({ code }) => code)].flatMap(([code, all]) => {
     if (all.length <= shown + 1) return all;
     const others = all.slice(shown);
     const { severity, retry, page = retry && '/failures' } = others[0] as Problem;
     const tasks = others.reduce((sum, problem) => sum + (problem.tasks ?? 0), 0);
-    const affected = tasks === 0 ? '' : `, with ${countText(tasks, 'task')}`;
+    const affected = tasks === 0 ? '' : `, with ${isSampled ? '~' : ''}${countText(tasks, 'task')}`;
     const message = `${countText(others.length, 'more problem')} of this kind${affected}`;
     const section = page?.match(/^\/[^/]+/)?.[0];
     const rest = { code, subject: '…', severity, message, ...(tasks > 0 && { tasks }) };

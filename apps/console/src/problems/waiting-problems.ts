@@ -39,12 +39,12 @@ const INTENTIONAL_REASONS: ReadonlySet<string> = new Set<WaitingReason['code']>(
 ]);
 
 /** Reports the tasks whose release or code has no worker, even if they are still sleeping. */
-export function findStrandedTasks({ waiting }: ProblemSources): readonly Finding[] {
+export function findStrandedTasks({ waiting, isSampled }: ProblemSources): readonly Finding[] {
   return groupByMessage(waiting, STRANDED_CODES).map(({ groups, first: { message, release }, tasks }) => ({
     code: release === undefined ? 'change_not_deployed' : 'release_not_served',
     subject: message,
     severity: 'error',
-    message: `${countText(tasks, 'task')} cannot start: ${message}`,
+    message: `${isSampled ? '~' : ''}${countText(tasks, 'task')} cannot start: ${message}`,
     tasks,
     filter: { state: 'waiting', ...(release === undefined ? selectWork(groups) : { pinnedTo: release }) },
     page: '/machines',
@@ -108,7 +108,7 @@ function toExactFilter(groups: readonly WaitingGroup[], due: readonly WaitingGro
   return isExact ? { state: 'waiting', phase: ['ready', 'retrying'], ...work } : undefined;
 }
 
-export function findLateQueues({ waiting, cluster: { lateness }, now }: ProblemSources): readonly Finding[] {
+export function findLateQueues({ waiting, isSampled, cluster: { lateness }, now }: ProblemSources): readonly Finding[] {
   const oldest = new Map<string, { readonly since: number; readonly why: string }>();
   for (const { queue = '', code, message, dueAt = now } of waiting)
     if (
@@ -123,7 +123,7 @@ export function findLateQueues({ waiting, cluster: { lateness }, now }: ProblemS
       code: 'late',
       subject: queue,
       severity: 'warning',
-      message: `Queue ${queue} has high latency: its oldest task has waited ${waitText(now - since, lateness.get(queue))}`,
+      message: `Queue ${queue} has high latency: its oldest ${isSampled ? 'sampled ' : ''}task has waited ${waitText(now - since, lateness.get(queue))}`,
       since,
       advice: `Reason: ${why}.`,
       filter: { state: 'waiting', queue },

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { type BucketSize, sampleBuckets } from '../src/waiting/bucket-sample.ts';
+import type { TaskId } from '@reeve/tasks';
+import { type BucketSize, sampleBuckets, thinSample } from '../src/waiting/bucket-sample.ts';
 
 const size = (name: string, asked: number, finished: number): BucketSize => ({ name, asked, finished });
 const unfinished = {
@@ -21,4 +22,18 @@ test.each<[string, readonly BucketSize[], readonly string[], number]>([
   const sample = sampleBuckets(sizes, unfinished);
   expect([...sample.names]).toEqual(names);
   expect(sample.factor).toBe(factor);
+});
+
+test.each([
+  ['keeps a complete list', 10_000, 1, 10_000],
+  ['keeps most of a nearly complete list', 10_000, 1.25, 8_000],
+  ['keeps the minimum of a huge backlog', 39_062, 256, 1_000],
+  ['keeps a list below the minimum', 300, 4, 300],
+])('thinSample() %s', (_, length, factor, kept) => {
+  const taskIds = Array.from({ length }, (_, at) => String(at) as TaskId);
+  const sample = thinSample({ taskIds, factor }, 1_000);
+  expect(new Set(sample.taskIds).size).toBe(kept);
+  expect(sample.taskIds.length * sample.factor).toBeCloseTo(length * factor);
+  // A server may list the oldest tasks first.
+  expect(sample.taskIds.filter((taskId) => Number(taskId) < length / 2).length / kept).toBeCloseTo(0.5);
 });

@@ -154,6 +154,20 @@ describe('the waiting reasons of status()', () => {
     });
   });
 
+  test('are extrapolated from a sample of a large backlog, which names no earliest task', async () => {
+    const many = await Stage.open();
+    const client = await many.reeve();
+    await client.submitAll(Array.from({ length: 12_000 }, () => ({ handler: 'resize', delayMs: 86_400_000 })));
+    await many.addPrimary('m1');
+    await many.addWorker('w1');
+    expect(await client.status()).toMatchObject({
+      counts: 'estimated',
+      areReasonsSampled: true,
+      queues: [{ waiting: 12_000 }],
+      reasons: [{ message: expect.stringMatching(/^not due yet; for example: /), tasks: 12_000 }],
+    });
+  });
+
   test('include lost workers that still have tasks', async () => {
     expect(await there.status()).not.toHaveProperty('lostWorkers');
     const task = await there.submit('resize');

@@ -31,7 +31,7 @@ const REQUEST_MS_MAX = 3_000;
 export async function checkStatus(context: Context, level: CheckLevel): Promise<ExitCode> {
   const { output, signal, settings } = context;
   const deadline = performance.now() + CHECK_MS_MAX;
-  const query = { settings, ensemble: readEnsemble(settings), signal, timeoutMs: REQUEST_MS_MAX };
+  const query = { settings, ensemble: readEnsemble(settings), signal, timeoutMs: REQUEST_MS_MAX, isThorough: true };
   const [found] = await Promise.allSettled([
     withReeve(context, (reeve) => withinCheckTime(readStatus(reeve, query), deadline - performance.now()), {
       connectTimeoutMs: CONNECT_MS_MAX,

@@ -22,6 +22,8 @@ export interface Status extends Overview {
 interface StatusQuery extends CallOptions {
   readonly settings: Pick<Settings, 'connect' | 'tls'>;
   readonly ensemble: Promise<EnsembleView | undefined>;
+  /** Reads a larger sample of a large backlog. */
+  readonly isThorough?: boolean;
 }
 
 /** Invalid TLS files fail the status too, which reports them. */
@@ -34,11 +36,11 @@ export async function readEnsemble({ connect, tls }: StatusQuery['settings']): P
 }
 
 export async function readStatus(reeve: Reeve, query: StatusQuery): Promise<Status> {
-  const { settings, ensemble: pendingEnsemble, ...options } = query;
+  const { settings, ensemble: pendingEnsemble, isThorough = false, ...options } = query;
   const { connection, layout } = getSession(reeve);
   const servers = { connect: settings.connect, tls: connection.tls };
   const [{ cluster, survey }, services, zooKeeper, ensemble] = await Promise.all([
-    connection.run((client, request) => surveyCluster(client, { layout, request }), options),
+    connection.run((client, request) => surveyCluster(client, { layout, request }, { isThorough }), options),
     connection.run((client, request) => readServices(client, { layout, request }), options),
     connection.run((client, request) => readZooKeeperProblems(client, { layout, request }, servers), options),
     pendingEnsemble,
@@ -51,7 +53,7 @@ export async function readStatus(reeve: Reeve, query: StatusQuery): Promise<Stat
   const outboxes = services.outboxes.map((state) => ({ ...state, problems: listOutboxProblems(state, now) }));
   return {
     ...buildOverview(cluster, survey, now),
-    problems: summarizeProblems(all, PROBLEMS_PER_CODE_MAX),
+    problems: summarizeProblems(all, { shown: PROBLEMS_PER_CODE_MAX, isSampled: survey.isSampled }),
     ...toProblemFields(all),
     ...(Object.keys(backups).length > 0 && {
       backups: { ...backups, problems: listBackupProblems(services.backups, now) },

@@ -49,10 +49,8 @@ async function readShownStatus(reeve: Reeve, { settings, signal, output }: Conte
     import('@reeve/console/problems'),
   ]);
   const status = await readStatus(reeve, { settings, signal, ensemble: readEnsemble(settings) });
-  return {
-    status,
-    text: formatOverview({ ...status, problems: summarizeProblems(status.problems) }, output, Date.now()),
-  };
+  const problems = summarizeProblems(status.problems, { isSampled: status.areReasonsSampled === true });
+  return { status, text: formatOverview({ ...status, problems }, output, Date.now()) };
 }
 
 async function showStatus(context: Context): Promise<ExitCode | undefined> {

@@ -17,12 +17,14 @@ const REASONS_MAX = 100;
 
 /** Tasks with one of these reasons share a line, although each has its own message. */
 const GROUP_PREFIXES: Readonly<Record<string, string>> = {
-  not_due: 'not due yet; earliest',
-  sleeping: 'sleeping; earliest',
-  awaiting_signal: 'waiting for a signal; for example',
-  awaiting_children: 'waiting for child tasks; for example',
-  step_limited: 'waiting for the limits of their steps; for example',
+  not_due: 'not due yet',
+  sleeping: 'sleeping',
+  awaiting_signal: 'waiting for a signal',
+  awaiting_children: 'waiting for child tasks',
+  step_limited: 'waiting for the limits of their steps',
 };
+
+const TIMED_CODES: ReadonlySet<string> = new Set(['not_due', 'sleeping']);
 
 /** Tasks that wait for one reason. In a sample, `tasks` can be a fraction or 0. */
 export interface WaitingGroup extends ReasonSummary {
@@ -59,7 +61,7 @@ export function buildOverview(cluster: ClusterState, survey: TaskSurvey, now: nu
     counts,
     queues,
     ...(since <= now && { oldestWaitingSince: since }),
-    reasons: summarizeReasons(waiting),
+    reasons: summarizeReasons(survey),
     ...(isSampled && { areReasonsSampled: true }),
     ...(namespaces.length > 0 && { namespaces }),
     ...(lostWorkers.length > 0 && { lostWorkers }),
@@ -87,22 +89,28 @@ export function withStranded(
 }
 
 /** Keeps the stranded tasks, however few they are. */
-function summarizeReasons(waiting: readonly WaitingGroup[]): readonly ReasonSummary[] {
+function summarizeReasons({ waiting, isSampled }: TaskSurvey): readonly ReasonSummary[] {
   const groups = Map.groupBy(
     waiting.filter(({ tasks }) => tasks > 0),
     ({ code, message }) => (code in GROUP_PREFIXES || code === BLOB_WAIT.code ? code : message),
   );
   const byTasks = (a: ReasonSummary, b: ReasonSummary) => b.tasks - a.tasks;
-  return Array.from(groups.values(), toSummary)
+  return Array.from(groups.values(), (group) => toSummary(group, { isSampled }))
     .sort((a, b) => Number(STRANDED_CODES.has(b.code)) - Number(STRANDED_CODES.has(a.code)) || byTasks(a, b))
     .slice(0, REASONS_MAX)
     .sort(byTasks);
 }
 
-function toSummary(groups: readonly WaitingGroup[]): ReasonSummary {
+function toSummary(groups: readonly WaitingGroup[], { isSampled }: Pick<TaskSurvey, 'isSampled'>): ReasonSummary {
   const tasks = groups.reduce((sum, group) => sum + group.tasks, 0);
   const first = groups.reduce((a, b) => ((b.dueAt ?? 0) < (a.dueAt ?? 0) ? b : a));
   const { code, message } = first.code === BLOB_WAIT.code ? BLOB_WAIT : first;
   const prefix = tasks > 1 ? GROUP_PREFIXES[code] : undefined;
-  return { code, message: prefix === undefined ? message : `${prefix}: ${message}`, tasks: Math.round(tasks) };
+  // A sample may lack the earliest task.
+  const which = TIMED_CODES.has(code) && !isSampled ? 'earliest' : 'for example';
+  return {
+    code,
+    message: prefix === undefined ? message : `${prefix}; ${which}: ${message}`,
+    tasks: Math.round(tasks),
+  };
 }

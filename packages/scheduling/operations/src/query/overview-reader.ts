@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { type BucketSize, readBucketSizes } from '@reeve/sdk-core/waiting/bucket-sample';
+import { type BucketSize, readBucketSizes, SAMPLED_MAX } from '@reeve/sdk-core/waiting/bucket-sample';
 import { type ScanOptions, scanAssignments } from '@reeve/sdk-core/waiting/task-scan';
 import { getDueAt } from '@reeve/task-index';
 import { BLOB_WAIT, listBlobWaits, programName, UNKNOWN_QUEUE } from '@reeve/tasks';
@@ -19,11 +19,17 @@ import { type ClusterView, reasonOfEach } from './waiting-reasons.ts';
 
 /** Enough for a primary that keeps up. An operator who looks at a cluster in trouble needs an estimate now. */
 const COUNTS_WAIT_MS = 400;
+/** Nearly always includes a reason that applies to 1 in 200 tasks. */
+const QUICK_SAMPLE_MIN = 1_000;
 
-/** Reads what `buildOverview` needs from the coordinators, with a sample of the tasks. It works without a master. */
+/**
+ * Reads what `buildOverview` needs from the coordinators, with a sample of the tasks. It works without a master. A thorough
+ * survey takes longer to find rarer reasons in a large backlog.
+ */
 export async function surveyCluster(
   client: Coordination,
   scan: ScanOptions,
+  { isThorough = false } = {},
 ): Promise<{ readonly cluster: ClusterState; readonly survey: TaskSurvey }> {
   const [cluster, running, sizes] = await Promise.all([
     readClusterState(client, scan),
@@ -31,13 +37,13 @@ export async function surveyCluster(
     readBucketSizes(client, scan),
   ]);
   const { primary, workers } = cluster;
-  const [published, sampled] = await Promise.all([
+  const [published, sample] = await Promise.all([
     readPublishedCounts(client, scan, { primary, waitMs: COUNTS_WAIT_MS }),
-    sampleWaiting(client, scan, { sizes, running }),
+    sampleWaiting(client, scan, { sizes, running, sizeMin: isThorough ? SAMPLED_MAX : QUICK_SAMPLE_MIN }),
   ]);
   const [counted, waiting] = await Promise.all([
-    completeCounts(published, () => countSample(client, scan, { sizes, running, waiting: sampled })),
-    explainSample(client, scan, { sampled, workers, running, primary }),
+    completeCounts(published, () => countSample(client, scan, sample)),
+    explainSample(client, scan, { sampled: sample.waiting, workers, running, primary }),
   ]);
   // These tasks count as running, although they make no progress.
   const blobWaits = { ...BLOB_WAIT, tasks: listBlobWaits(workers).filter((taskId) => running.has(taskId)).length };
@@ -46,7 +52,7 @@ export async function surveyCluster(
     counts: counted.counts,
     queues: toQueueSummaries(counted),
     waiting: withStranded([blobWaits, ...waiting], counted, workers),
-    isSampled: waiting.some(({ tasks }) => tasks > 0 && tasks !== 1),
+    isSampled: sample.isSampled,
   };
   return { cluster, survey };
 }

@@ -5,7 +5,9 @@ import {
   FINISHED,
   listWaitingSample,
   readBucketSizes,
+  SAMPLED_MAX,
   sampleBuckets,
+  thinSample,
 } from '@reeve/sdk-core/waiting/bucket-sample';
 import type { PrimarySummary } from '@reeve/sdk-core/waiting/membership-reader';
 import { addRetries, sampleSpecs, sampleStatuses } from '@reeve/sdk-core/waiting/task-records';
@@ -44,8 +46,7 @@ export async function countQueues(
 ): Promise<CountedQueues> {
   return completeCounts(await readPublishedCounts(client, scan, { primary }), async () => {
     const [sizes, running] = await Promise.all([readBucketSizes(client, scan), scanAssignments(client, scan)]);
-    const waiting = await sampleWaiting(client, scan, { sizes, running });
-    return countSample(client, scan, { sizes, running, waiting });
+    return countSample(client, scan, await sampleWaiting(client, scan, { sizes, running, sizeMin: SAMPLED_MAX }));
   });
 }
 
@@ -90,7 +91,7 @@ export async function readPublishedCounts(
 export async function countSample(
   client: Coordination,
   scan: ScanOptions,
-  { sizes, running, waiting }: WaitingSample,
+  { sizes, running, sizeMin, waiting, isSampled }: WaitingSample,
 ): Promise<CountedQueues> {
   const store = new TaskStore(client, scan.layout);
   const ended = sampleBuckets(sizes, FINISHED);
@@ -103,15 +104,16 @@ export async function countSample(
   const finished: TaskId[] = [];
   for await (const bucket of scanBuckets(client, scan, [...ended.names]))
     for (const taskId of bucket.asked) if (bucket.finished.has(taskId) && !running.has(taskId)) finished.push(taskId);
-  const statuses = await sampleStatuses(client, scan, finished);
+  const { taskIds, factor } = thinSample({ taskIds: finished, factor: ended.factor }, sizeMin);
+  const statuses = await sampleStatuses(client, scan, taskIds);
   const statusById = new Map(statuses.map((status) => [status.taskId, status]));
   const endedSpecs = await sampleSpecs(client, scan, [...statusById.keys()]);
   for (const { taskId, record: spec, weight } of endedSpecs) {
     const status = statusById.get(taskId);
-    if (status?.record !== undefined) add(spec, status.record.outcome, weight * status.weight * ended.factor);
+    if (status?.record !== undefined) add(spec, status.record.outcome, weight * status.weight * factor);
   }
-  const hasReadAll = waiting.every(({ weight }) => weight <= 1) && endedSpecs.length === finished.length;
-  return { queues, counts: hasReadAll && ended.factor === 1 ? 'exact' : 'estimated' };
+  const hasReadAll = !isSampled && factor === 1 && endedSpecs.length === finished.length;
+  return { queues, counts: hasReadAll ? 'exact' : 'estimated' };
 }
 
 /** A waiting task of a sample. */
@@ -129,25 +131,31 @@ interface SampledTask {
 export interface WaitingSample {
   readonly sizes: readonly BucketSize[];
   readonly running: Running;
+  /** A sample is not thinned to fewer tasks. */
+  readonly sizeMin: number;
   readonly waiting: readonly SampledTask[];
+  /** Whether some tasks were left out. */
+  readonly isSampled: boolean;
 }
 
 /** Reads all waiting tasks, or a sample of them. The oldest of the sampled buckets comes first, as a copy with the weight 0. */
 export async function sampleWaiting(
   client: Coordination,
   scan: ScanOptions,
-  population: Omit<WaitingSample, 'waiting'>,
-): Promise<readonly SampledTask[]> {
-  const { taskIds, factor } = await listWaitingSample(client, scan, population);
+  population: Omit<WaitingSample, 'waiting' | 'isSampled'>,
+): Promise<WaitingSample> {
+  const listed = await listWaitingSample(client, scan, population);
+  const { taskIds, factor } = thinSample(listed, population.sizeMin);
   // One read for all buckets: a read per bucket would take hundreds of round trips.
   const [sampled, first] = await Promise.all([
     sampleSpecs(client, scan, taskIds),
-    sampleSpecs(client, scan, taskIds.toSorted().slice(0, 1)),
+    sampleSpecs(client, scan, listed.taskIds.toSorted().slice(0, 1)),
   ]);
   const tasks = [...first.map((task) => ({ ...task, weight: 0 })), ...sampled].map(({ record, weight, ...task }) => ({
     ...task,
     spec: record,
     weight: weight * factor,
   }));
-  return addRetries(client, scan, tasks);
+  const isSampled = factor > 1 || sampled.length < taskIds.length;
+  return { ...population, waiting: await addRetries(client, scan, tasks), isSampled };
 }

@@ -29,7 +29,7 @@ export async function reasonOfEach(
   if (primary === undefined) return waiting.map(() => NO_PRIMARY);
   const specs = waiting.map(({ spec }) => spec);
   const parents = parentsByWorker(running, specs);
-  const cancels = await listTaskIds(client, scan, scan.layout.cancels);
+  const cancels = await listTaskIds(client, scan, { folder: scan.layout.cancels, near: waiting });
   const tasks = waiting.map((task) => ({ ...task, ...(cancels.has(task.taskId) && { cancel: 'requested' as const }) }));
   const facts = await readWaitingFacts(client, scan, { tasks, workers, primary, parents });
   return tasks.map(buildExplainer(facts, Date.now()));

@@ -1,3 +1,7 @@
+import type { Coordination, Stat } from '@reeve/client';
+import { buckets, type TaskId } from '@reeve/tasks';
+import { listBuckets, type Running, type ScanOptions } from './task-scan.ts';
+
 /** The task counts of a bucket. */
 export interface BucketSize {
   readonly name: string;
@@ -18,8 +22,8 @@ export interface Sampling {
   readonly cost: (size: BucketSize) => number;
 }
 
-/** The approximate budget of unfinished tasks to read, and likewise of finished ones. */
-const SAMPLED_MAX = 10_000;
+/** The approximate budget of unfinished tasks to list, and likewise of finished ones. */
+export const SAMPLED_MAX = 10_000;
 /** The approximate budget of names to list when finding unfinished tasks. */
 const NAMES_MAX = 200_000;
 
@@ -50,9 +54,23 @@ export function sampleBuckets(sizes: readonly BucketSize[], { count, cost }: Sam
   return { names, factor: seen === 0 ? 1 : all / seen };
 }
 
-import type { Coordination, Stat } from '@reeve/client';
-import { buckets, type TaskId } from '@reeve/tasks';
-import { listBuckets, type Running, type ScanOptions } from './task-scan.ts';
+/** The tasks to read, and the factor for extrapolating their counts. */
+export interface TaskSample {
+  readonly taskIds: readonly TaskId[];
+  readonly factor: number;
+}
+
+/**
+ * Shrinks a sample by its own factor, but not below `sizeMin`. So a complete list stays complete, one that is nearly complete
+ * still shows rare tasks, and a sample of a huge backlog, which would miss those at any size, is quick to read.
+ */
+export function thinSample({ taskIds, factor }: TaskSample, sizeMin: number): TaskSample {
+  const step = Math.min(factor, taskIds.length / sizeMin);
+  if (step <= 1) return { taskIds, factor };
+  const length = Math.round(taskIds.length / step);
+  const kept = Array.from({ length }, (_, at) => taskIds[Math.floor(at * step)] as TaskId);
+  return { taskIds: kept, factor: (factor * taskIds.length) / length };
+}
 
 /** The fields of a stat that describe the children. */
 type FolderStat = Pick<Stat, 'cversion' | 'numChildren' | 'pzxid'>;
@@ -93,7 +111,7 @@ export async function listWaitingSample(
   client: Coordination,
   scan: ScanOptions,
   { sizes, running }: { readonly sizes: readonly BucketSize[]; readonly running: Running },
-): Promise<{ readonly taskIds: readonly TaskId[]; readonly factor: number }> {
+): Promise<TaskSample> {
   const { names, factor } = sampleBuckets(sizes, UNFINISHED);
   const taskIds = (await listBuckets(client, scan, [...names])).flatMap(({ asked, finished }) =>
     asked.filter((taskId) => !finished.has(taskId) && !running.has(taskId)),

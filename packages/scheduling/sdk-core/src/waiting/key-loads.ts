@@ -102,7 +102,7 @@ export class KeyLoads {
 
   /** Adds the waiting tasks that keep keys, such as suspended workflows. */
   async #addKeepers(client: Coordination, scan: ScanOptions, assigned: ReadonlyMap<TaskId, unknown>): Promise<void> {
-    const retried = [...(await listTaskIds(client, scan, scan.layout.retries))];
+    const retried = [...(await listTaskIds(client, scan, { folder: scan.layout.retries }))];
     const waiting = retried.filter((taskId) => !assigned.has(taskId)).slice(0, RETRIES_READ_MAX);
     const keepers = [...(await readRetries(client, scan, waiting))].filter(
       ([, retry]) => toTaskProgress(retry).keptKeys.length > 0,

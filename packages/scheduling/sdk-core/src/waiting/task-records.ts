@@ -1,6 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import { sampleOutlines, TaskStore, toRecordResult, toSpecResult } from '@reeve/task-store';
 import {
+  bucketOf,
   buckets,
   findValue,
   type RecordResult,
@@ -29,8 +30,7 @@ export async function addRetries<Task extends { readonly taskId: TaskId }>(
   scan: ScanOptions,
   tasks: readonly Task[],
 ): Promise<readonly (Task & { readonly retry?: RetryRecord })[]> {
-  if (tasks.length === 0) return [];
-  const retried = await listTaskIds(client, scan, scan.layout.retries);
+  const retried = await listTaskIds(client, scan, { folder: scan.layout.retries, near: tasks });
   const taskIds = tasks.map(({ taskId }) => taskId).filter((taskId) => retried.has(taskId));
   const retries = await readRetries(client, scan, taskIds);
   return tasks.map((task) => {
@@ -101,12 +101,13 @@ function toFoundById<T>(taskIds: readonly TaskId[], results: readonly RecordResu
   return found;
 }
 
-/** Lists the tasks that have a znode in the buckets of `folder`. */
+/** Lists the tasks that have a znode in the buckets of `folder`: in all, or in those of the tasks `near`. */
 export async function listTaskIds(
   client: Coordination,
   scan: ScanOptions,
-  folder: string,
+  { folder, near }: { readonly folder: string; readonly near?: readonly { readonly taskId: TaskId }[] },
 ): Promise<ReadonlySet<TaskId>> {
-  const paths = buckets.map((bucket) => `${folder}/${bucket}`);
+  const names = near === undefined ? buckets : [...new Set(near.map(({ taskId }) => bucketOf(taskId)))];
+  const paths = names.map((bucket) => `${folder}/${bucket}`);
   return new Set((await listFolders(client, paths, scan.request)).flat());
 }

@@ -1,5 +1,4 @@
 import { devNull } from 'node:os';
-import { join } from 'node:path';
 import { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
@@ -35,8 +34,6 @@ export default class PlainGlobalEnvironment {
     // Parsing these certificates would slow down every process that a test starts.
     if (!ONLINE_PROJECTS.includes(projectConfig.displayName?.name)) delete process.env.NODE_EXTRA_CA_CERTS;
     else if (NODE_EXTRA_CA_CERTS !== undefined) process.env.NODE_EXTRA_CA_CERTS = NODE_EXTRA_CA_CERTS;
-    // Tests start the same bundle thousands of times. Node checks each cached entry against its source.
-    process.env.NODE_COMPILE_CACHE = join(projectConfig.cacheDirectory, 'node');
     const global = createContext(constants.DONT_CONTEXTIFY);
     for (const name of Object.getOwnPropertyNames(globalThis)) {
       if (!Object.hasOwn(global, name) && name !== 'jest-symbol-do-not-touch') defineLazily(global, name);

@@ -103,7 +103,7 @@ class Cluster {
       expect({ exitCode, problems }).toEqual(expected);
       return true;
     };
-    await eventually(matches, { what: `the check reports [${patterns}]`, deadlineMs: 120_000 });
+    await eventually(matches, { what: `the check reports [${patterns}]`, deadlineMs: 120_000, intervalMs: 2_000 });
   }
 
   async awaitConsoleProblems(code: string, count: number): Promise<void> {
@@ -113,7 +113,7 @@ class Cluster {
       const found = new RegExp(`^reeve_console_problems\\{.*code="${code}".* (\\d+)$`, 'm').exec(text)?.[1] ?? 0;
       return text.includes('reeve_console_tasks{') && Number(found) === count;
     };
-    await eventually(matches, { what: `the console has ${count} of ${code}`, deadlineMs: 30_000 });
+    await eventually(matches, { what: `the console has ${count} of ${code}`, deadlineMs: 30_000, intervalMs: 500 });
   }
 }
 
@@ -291,7 +291,10 @@ async function inThePast<T>(issue: () => Promise<T>): Promise<T> {
       await Promise.all([prometheus.awaitFiring(), cluster.awaitProblems()]);
       await second.stop(20_000);
       await startHistory('--expect-processes', '2');
-      await cluster.awaitProblems(/lower --expect-processes/);
+      await cluster.awaitProblems(/standby is missing: 1 of 2/);
+      expect((await cluster.run('status')).problems).toContainEqual(
+        expect.objectContaining({ advice: expect.stringContaining('lower --expect-processes') }),
+      );
     });
   });
 });

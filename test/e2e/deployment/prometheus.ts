@@ -40,7 +40,7 @@ export async function startPrometheus(targets: readonly string[]): Promise<Prome
       if (firing.join() !== alerts.toSorted().join()) throw new Error(`firing: ${firing.join()}`);
       return true;
     };
-    await eventually(matches, { what: `exactly [${alerts}] fire`, deadlineMs: 120_000 });
+    await eventually(matches, { what: `exactly [${alerts}] fire`, deadlineMs: 120_000, intervalMs: 500 });
   };
   return { query, awaitFiring };
 }

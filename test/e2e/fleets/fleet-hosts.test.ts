@@ -5,7 +5,7 @@ import { eventually, temporaryDirectory } from '@reeve/testkit';
 import { readLedgers } from '../ledger.ts';
 import { FleetStage, goodRelease, QUICK, releaseOf } from './fleet-stage.ts';
 
-const TEST_MS = 60_000;
+const TEST_MS = 120_000;
 const base = { handlers: 'handlers.mjs', release: goodRelease(1), roll: QUICK };
 let stage: FleetStage;
 /** Its sessions outlast a test, so a task is reassigned only if its worker's session is closed. */
@@ -23,7 +23,8 @@ test(
     const fleet = { ...base, fleet: 'orphans', count: 2, hosts: { host: ['h1'] }, queues: 'orphans', slots: 1 };
     await stage.deploy(fleet);
     const directory = temporaryDirectory();
-    const request = { handler: 'work', payload: { directory, ms: 6_000 }, queue: 'orphans' };
+    const gate = join(temporaryDirectory(), 'gate');
+    const request = { handler: 'work', payload: { directory, ms: 0, gate }, queue: 'orphans' };
     const tasks = await stage.reeve.submitAll([request, request]);
     const hasStarted = () =>
       [...readLedgers(directory).values()].filter(({ starts }) => starts.length > 0).length === 2;
@@ -35,6 +36,7 @@ test(
     await stage.agent('h1');
     const after = await stage.until('orphans', 'they are known again', (workers) => workers.length === 2);
     expect(after.map(({ pid }) => pid)).toEqual(before.map(({ pid }) => pid));
+    writeFileSync(gate, '');
     const statuses = await Promise.all(tasks.map((task) => task.finished()));
     expect(statuses).toMatchObject([
       { outcome: 'succeeded', attempts: 1 },

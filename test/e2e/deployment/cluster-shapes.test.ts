@@ -53,6 +53,8 @@ describeMachines('reeve cluster', () => {
     const supervisor = await readScore(find('serve'));
     expect(await readScore(find('coordinator'))).toBe(supervisor);
     expect(await readScore(await readPid())).toBe(Math.min(supervisor + 500, 1_000));
-    expect(Number(await network.run(`ssh root@10.0.0.1 'ps -o nice= ${find('history')}'`))).toBeGreaterThanOrEqual(5);
+    // ps prints no nice value under the idle scheduling policy. It is the 17th field after the name.
+    const stat = await network.run(`ssh root@10.0.0.1 'cat /proc/${find('history')}/stat'`);
+    expect(Number(stat.split(') ').at(-1)?.split(' ')[16])).toBeGreaterThanOrEqual(5);
   });
 });

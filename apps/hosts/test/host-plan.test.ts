@@ -31,6 +31,7 @@ function createHost(address: string, changes: Record<string, string> = {}, state
     state: {
       name: address,
       version: OPTIONS.version,
+      major: 2,
       isActive: true,
       separateUnits: [],
       dropIns: [],

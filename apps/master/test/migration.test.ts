@@ -175,7 +175,7 @@ test('a master with only its role says what blocks the migration, and completes 
   const readOnly = { perms: 1, id: { scheme: 'world', id: 'anyone' } };
   const all = { perms: 31, id: { scheme: 'digest', id: toId(operator) } };
   await client.setAcl(`${layout.stepsOf(ids.durable)}/${hashEntryName('charge')}`, [readOnly, all]);
-  await stage.master('m', { auth: [{ scheme: 'digest', auth: master }] });
+  await stage.master('m', { auth: [{ scheme: 'digest', auth: Buffer.from(master) }] });
   const readFailure = async () => decodePrimary((await client.getData(layout.primary)).data)?.failing?.reason;
   await eventually(async () => (await readFailure())?.includes('reeve access apply'), {
     what: 'the primary publishes the reason',

@@ -1,3 +1,4 @@
+import { eventLoopUtilization } from 'node:perf_hooks';
 import { sleep } from '@reeve/base/timers';
 import { SLICE_HEAD_BYTES, writeSliceHead } from './snapshot-format.ts';
 
@@ -63,9 +64,9 @@ class Chunker {
 
   /** Yields to other work before the next chunk. */
   async pause(signal: AbortSignal): Promise<void> {
-    const before = performance.eventLoopUtilization();
+    const before = eventLoopUtilization();
     await sleep(this.#pauseMs, { signal });
-    this.#utilization = performance.eventLoopUtilization(before).utilization;
+    this.#utilization = eventLoopUtilization(before).utilization;
   }
 
   /** Returns the next chunk. It has no slices at the end. */

@@ -1,12 +1,15 @@
 import { Readable } from 'node:stream';
 import { ignoreCodes } from '@reeve/base';
 import type { Reeve, ShareableTaskHandle } from '@reeve/sdk';
+import { eventually } from '@reeve/testkit';
 import { WORKFLOW } from './commands.ts';
 
 /** The caller, and the fixtures that a call can use. */
 interface Caller {
   readonly session: Reeve;
   readonly role: string;
+  /** Prepares what the call needs. */
+  readonly operator: Reeve;
   /** The ids of a finished task and of one that never runs. */
   readonly done: string;
   readonly waiting: string;
@@ -31,6 +34,18 @@ const CANCELLED = { ...NOBODY, state: 'cancelled' } as const;
 const REQUESTS = [{ argv: ['true'], ...NOBODY }];
 /** Before the schedule existed. A backfill skips a tick that has run, and then needs no role. */
 const PAST_HOUR = { from: '2026-01-01T00:00:00Z', until: '2026-01-01T01:00:00Z' };
+
+/** Closing a breaker that is not open writes nothing, and so would not show who may close one. */
+async function openBreaker(operator: Reeve) {
+  const key = 'service:down';
+  const isOpen = async () => (await operator.breakers.list()).some(({ name, open }) => name === key && open.length > 0);
+  if (await isOpen()) return { key };
+  await operator.breakers.set({ key }, { failures: 1, backoff: '1h' });
+  const task = await operator.submitCommand(['false'], { keys: [key], retries: 0 });
+  await eventually(isOpen, { what: 'the breaker opens' });
+  await task.cancel().catch(ignoreCodes('task_finished'));
+  return { key };
+}
 
 /**
  * The roles that may make each call, by initial: viewer, submitter, worker, master, operator. Roles run in that order,
@@ -117,7 +132,10 @@ export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: C
   'keys.remove': ['o', ({ session }) => session.keys.remove('of-operator')],
   'breakers.set': ['o', ({ session }) => session.breakers.set({ key: 'llm' })],
   'breakers.list': ['vswmo', ({ session }) => session.breakers.list()],
-  'breakers.close': ['vswmo', ({ session }) => session.breakers.close({ key: 'llm' })],
+  'breakers.close': [
+    'mo',
+    ({ session, operator }) => openBreaker(operator).then((open) => session.breakers.close(open)),
+  ],
   'breakers.remove': ['o', ({ session }) => session.breakers.remove({ key: 'llm' })],
   'rates.set': ['o', ({ session }) => session.rates.set({ key: 'api' }, '10/s')],
   'rates.list': ['vswmo', ({ session }) => session.rates.list()],

@@ -180,7 +180,8 @@ export function describeRoles(server: 'reeve' | 'zookeeper', start: () => Promis
       for (const role of EVERYBODY) {
         const { taskId: waiting } = await submitter().submit('nothing', null, { queue: 'nobody' });
         const session = stage.sessions.get(role) as Reeve;
-        const verdict = await call({ session, role, done: stage.done, waiting }).then(
+        const operator = stage.sessions.get('operator') as Reeve;
+        const verdict = await call({ session, role, operator, done: stage.done, waiting }).then(
           () => 'allowed',
           (error: Error & { facts?: { reason?: string; advice?: string } }) => {
             const { reason, advice } = error.facts ?? {};

@@ -123,7 +123,7 @@ function treeSink(tree: Tree): RecoverySink {
   const reader = new Reader();
   return {
     async snapshot(_zxid, slices) {
-      const loader = new SnapshotLoader(tree);
+      using loader = new SnapshotLoader(tree);
       for await (const slice of slices) loader.take(slice);
       loader.finish();
     },

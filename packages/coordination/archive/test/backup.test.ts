@@ -2,7 +2,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { codeOf } from '@reeve/base';
+import { nodeDisk, writeSnapshot } from '@reeve/storage';
 import { temporaryDirectory } from '@reeve/testkit';
+import { takeSnapshot } from '@reeve/tree';
 import { Span } from '@reeve/wire';
 import { readBackup } from '../src/backup-reader.ts';
 import { createBackup } from '../src/create-backup.ts';
@@ -37,6 +39,18 @@ async function znodesOf(directory: string) {
   const { tree } = await loadState(placeOf(directory));
   return [...znodeFacts(tree, '/', 'shown')].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
+
+test('loadState() forgets a snapshot whose last slice is corrupt, and replays the whole log', async () => {
+  const dataDirectory = await filledDirectory();
+  const expected = await znodesOf(dataDirectory);
+  const { tree } = await loadState(placeOf(dataDirectory));
+  await writeSnapshot({ disk: nodeDisk, dataDirectory }, takeSnapshot(tree, 1), { pace: 'foreground', signal: never });
+  const file = join(dataDirectory, 'snapshot.8');
+  const bytes = readFileSync(file);
+  writeFileSync(file, bytes.fill(0xff, bytes.length - 24, bytes.length - 20));
+  expect((await loadState(placeOf(dataDirectory))).recovered).toMatchObject({ snapshotZxid: 0, entries: 8 });
+  expect(await znodesOf(dataDirectory)).toEqual(expected);
+});
 
 describe('a backup', () => {
   test('restores the same znodes, counters and sessions, with another session secret', async () => {

@@ -177,7 +177,7 @@ function electsLeader({ ensemble }: Pick<CoordinatorConfig, 'ensemble'>): boolea
 function recoverySink(replica: Replica): RecoverySink {
   return {
     async snapshot(_zxid, slices) {
-      const loader = replica.restore();
+      using loader = replica.restore();
       for await (const slice of slices) loader.take(slice);
       loader.finish();
     },

@@ -5,13 +5,15 @@ import { UNFINISHED_RESTORE_FILE } from './file-names.ts';
 import { type Contents, selectContents } from './install-files.ts';
 import { type LocatedBatch, type SegmentEnd, type SegmentName, SegmentReader } from './segment.ts';
 import { type SnapshotFacts, SnapshotReader } from './snapshot-reader.ts';
-import type { SnapshotName } from './snapshots.ts';
 import { StorageError } from './storage-error.ts';
 import type { StorageLocation } from './storage-location.ts';
 
 /** Receives the recovered data: at most one snapshot, then the entries after it. */
 export interface RecoverySink {
-  /** The newest valid snapshot. Each slice is valid until the next one is requested. */
+  /**
+   * The newest snapshot. Each slice is valid until the next one is requested. If they end with an error, the sink must forget
+   * them, because an older snapshot or the whole log follows.
+   */
   snapshot(zxid: number, slices: AsyncIterable<Buffer>): Promise<void>;
   /** Entries in zxid order. The sink may retain the payloads. */
   entries(entries: readonly Entry[]): void;
@@ -54,11 +56,7 @@ export async function readStorage(
   const names = await disk.list(dataDirectory);
   const { snapshots, segments } = selectContents(names, await disk.list(logDirectory));
   refuseForeignData(location, names, snapshots.length + segments.length);
-  const chosen = await findNewestValidSnapshot(location, { snapshots, segments }, untilZxid);
-  if (chosen !== undefined) {
-    const reader = new SnapshotReader(disk, join(dataDirectory, chosen.name));
-    await sink.snapshot(chosen.zxid, reader.slices());
-  }
+  const chosen = await loadNewestValidSnapshot(location, { snapshots, segments }, sink, untilZxid);
   const from = chosen?.zxid ?? 0;
   const { last, isPastEnd, ...replay } = await new Replay(location, sink, { from, until: untilZxid }).run(segments);
   const reached = Math.max(chosen?.lastZxidSeen ?? 0, snapshots[0]?.zxid ?? 0);
@@ -75,16 +73,20 @@ function refuseForeignData({ dataDirectory }: StorageLocation, names: readonly s
   throw new StorageError({ code: 'foreign_data', directory: dataDirectory });
 }
 
-async function findNewestValidSnapshot(
+async function loadNewestValidSnapshot(
   location: StorageLocation,
   { snapshots, segments }: Pick<Contents, 'snapshots' | 'segments'>,
+  sink: RecoverySink,
   untilZxid: number,
-): Promise<(SnapshotFacts & SnapshotName) | undefined> {
+): Promise<SnapshotFacts | undefined> {
   let firstDamage: StorageError | undefined;
   for (const { name } of snapshots.filter(({ zxid }) => zxid <= untilZxid)) {
     try {
-      const facts = await new SnapshotReader(location.disk, join(location.dataDirectory, name)).check();
-      if (facts.lastZxidSeen <= untilZxid) return { ...facts, name };
+      const reader = new SnapshotReader(location.disk, join(location.dataDirectory, name));
+      const facts = await reader.readFacts();
+      if (facts.lastZxidSeen > untilZxid) continue;
+      await sink.snapshot(facts.zxid, reader.slices());
+      return facts;
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'snapshot_corrupt') throw error;
       location.logger.warn(

@@ -50,6 +50,11 @@ export class SnapshotLoader {
     this.#tree.lastZxid = this.#zxid;
   }
 
+  /** Leaves a new tree, unless the load has finished. */
+  [Symbol.dispose](): void {
+    if (!this.#tree.isWhole) this.#tree.reset();
+  }
+
   #take(reader: Reader, kind: number): void {
     switch (kind) {
       case RECORDS.session: {

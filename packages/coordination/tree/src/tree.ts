@@ -35,8 +35,7 @@ export class Tree {
   readonly #parents = new RecentParents();
 
   constructor() {
-    for (const path of reservedPaths) this.#reserve(path);
-    this.loaded();
+    this.#initialise();
   }
 
   get(path: string): Znode | undefined {
@@ -202,6 +201,12 @@ export class Tree {
     this.lastZxid = 0;
   }
 
+  /** Makes it a new tree again. */
+  reset(): void {
+    this.clear();
+    this.#initialise();
+  }
+
   /** Adds the root, or a znode whose parent `link` sets later. */
   load(name: Octets, initial: NewZnode): Znode {
     const id = this.#store.addOrphan(name, initial);
@@ -310,6 +315,11 @@ export class Tree {
     const owned = this.#ephemerals.get(session);
     owned?.delete(id);
     if (owned?.size === 0) this.#ephemerals.delete(session);
+  }
+
+  #initialise(): void {
+    for (const path of reservedPaths) this.#reserve(path);
+    this.loaded();
   }
 
   #reserve(path: string): void {

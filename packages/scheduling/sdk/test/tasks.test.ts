@@ -1,4 +1,5 @@
 import { beforeAll, expect, jest, test } from '@jest/globals';
+import { Client } from '@reeve/client';
 import { readCancellation, readChangeZxid, TaskChangesStore } from '@reeve/task-store';
 import { decodeCanceller, encodeCounts, encodePrimary, encodeRecord, type TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
@@ -179,7 +180,7 @@ test.each<[TaskRequest, FindQuery]>([
   expect(await reeve.find(query)).toBeUndefined();
 });
 
-test("queues.get() waits for the primary's counts to include the latest submit", async () => {
+test("queues.get() and status() wait for the primary's counts to include the latest submit", async () => {
   const { client, layout } = stage;
   await stage.addPrimary('m1');
   const primary = encodePrimary({ masterId: 'm1', host: 'box', pid: 8, since: 1_000 });
@@ -194,6 +195,14 @@ test("queues.get() waits for the primary's counts to include the latest submit",
   await reeve.tasks.count();
   await client.setData(layout.counts, await encode(71));
   expect(await report).toMatchObject({ waiting: 71 });
+  await reeve.submit('work', null, { queue: 'big' });
+  using reads = jest.spyOn(Client.prototype, 'multiRead');
+  const status = reeve.status();
+  const countPolls = () =>
+    reads.mock.calls.filter(([parts]) => parts.length === 1 && parts[0]?.path === layout.counts).length;
+  await eventually(() => countPolls() >= 8, { what: 'it waits longer than the command does' });
+  await client.setData(layout.counts, await encode(72));
+  expect(await status).toMatchObject({ counts: 'exact', tasks: { waiting: 72 } });
 });
 
 test('cancel() reaches a task that is submitted during the call', async () => {

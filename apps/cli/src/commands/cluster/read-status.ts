@@ -22,7 +22,7 @@ export interface Status extends Overview {
 interface StatusQuery extends CallOptions {
   readonly settings: Pick<Settings, 'connect' | 'tls'>;
   readonly ensemble: Promise<EnsembleView | undefined>;
-  /** Reads a larger sample of a large backlog. */
+  /** Waits longer for exact counts, and reads a larger sample of a large backlog. */
   readonly isThorough?: boolean;
 }
 
@@ -40,7 +40,7 @@ export async function readStatus(reeve: Reeve, query: StatusQuery): Promise<Stat
   const { connection, layout } = getSession(reeve);
   const servers = { connect: settings.connect, tls: connection.tls };
   const [{ cluster, survey }, services, zooKeeper, ensemble] = await Promise.all([
-    connection.run((client, request) => surveyCluster(client, { layout, request }, { isThorough }), options),
+    connection.run((client, request) => surveyCluster(client, { layout, request }, { isQuick: !isThorough }), options),
     connection.run((client, request) => readServices(client, { layout, request }), options),
     connection.run((client, request) => readZooKeeperProblems(client, { layout, request }, servers), options),
     pendingEnsemble,

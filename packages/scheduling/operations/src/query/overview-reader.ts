@@ -18,18 +18,18 @@ import {
 import { type ClusterView, reasonOfEach } from './waiting-reasons.ts';
 
 /** Enough for a primary that keeps up. An operator who looks at a cluster in trouble needs an estimate now. */
-const COUNTS_WAIT_MS = 400;
+const QUICK_WAIT_MS = 400;
 /** Nearly always includes a reason that applies to 1 in 200 tasks. */
 const QUICK_SAMPLE_MIN = 1_000;
 
 /**
- * Reads what `buildOverview` needs from the coordinators, with a sample of the tasks. It works without a master. A thorough
- * survey takes longer to find rarer reasons in a large backlog.
+ * Reads what `buildOverview` needs from the coordinators, with a sample of the tasks. It works without a master. A quick
+ * survey is for a person: it hardly waits for exact counts, and can miss rare queues and reasons in a large backlog.
  */
 export async function surveyCluster(
   client: Coordination,
   scan: ScanOptions,
-  { isThorough = false } = {},
+  { isQuick = false } = {},
 ): Promise<{ readonly cluster: ClusterState; readonly survey: TaskSurvey }> {
   const [cluster, running, sizes] = await Promise.all([
     readClusterState(client, scan),
@@ -38,8 +38,8 @@ export async function surveyCluster(
   ]);
   const { primary, workers } = cluster;
   const [published, sample] = await Promise.all([
-    readPublishedCounts(client, scan, { primary, waitMs: COUNTS_WAIT_MS }),
-    sampleWaiting(client, scan, { sizes, running, sizeMin: isThorough ? SAMPLED_MAX : QUICK_SAMPLE_MIN }),
+    readPublishedCounts(client, scan, { primary, ...(isQuick && { waitMs: QUICK_WAIT_MS }) }),
+    sampleWaiting(client, scan, { sizes, running, sizeMin: isQuick ? QUICK_SAMPLE_MIN : SAMPLED_MAX }),
   ]);
   const [counted, waiting] = await Promise.all([
     completeCounts(published, () => countSample(client, scan, sample)),

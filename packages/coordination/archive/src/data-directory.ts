@@ -123,9 +123,13 @@ function treeSink(tree: Tree): RecoverySink {
   const reader = new Reader();
   return {
     async snapshot(_zxid, slices) {
-      using loader = new SnapshotLoader(tree);
-      for await (const slice of slices) loader.take(slice);
-      loader.finish();
+      const loader = new SnapshotLoader(tree);
+      try {
+        for await (const slice of slices) loader.take(slice);
+        loader.finish();
+      } finally {
+        loader.close();
+      }
     },
     entries(entries) {
       for (const { zxid, payload } of entries) {

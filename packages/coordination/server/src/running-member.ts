@@ -177,9 +177,13 @@ function electsLeader({ ensemble }: Pick<CoordinatorConfig, 'ensemble'>): boolea
 function recoverySink(replica: Replica): RecoverySink {
   return {
     async snapshot(_zxid, slices) {
-      using loader = replica.restore();
-      for await (const slice of slices) loader.take(slice);
-      loader.finish();
+      const loader = replica.restore();
+      try {
+        for await (const slice of slices) loader.take(slice);
+        loader.finish();
+      } finally {
+        loader.close();
+      }
     },
     entries(entries) {
       for (const entry of entries) replica.replay(entry);

@@ -45,7 +45,7 @@ export class BufferedReader {
   }
 
   /** Waits for the read in flight, after which the file may be closed. */
-  async [Symbol.asyncDispose](): Promise<void> {
+  async settle(): Promise<void> {
     await Promise.allSettled([this.#next]);
   }
 

@@ -64,8 +64,8 @@ export class SnapshotReader {
   async *#parts(): AsyncGenerator<Buffer, SnapshotFacts> {
     const bytes = await this.#disk.size(this.#path);
     const file = await this.#disk.open(this.#path, 'read');
+    const reader = new BufferedReader(file, bytes);
     try {
-      await using reader = new BufferedReader(file, bytes);
       const zxid = this.#zxid(await reader.take(headerBytes));
       let count = 0;
       for (; reader.left > TRAILER_BYTES; count += 1) yield await this.#slice(reader);
@@ -73,6 +73,7 @@ export class SnapshotReader {
       if (trailer.count !== count) this.#damaged(`it has ${count} slices instead of ${trailer.count}`);
       return { zxid, lastZxidSeen: trailer.lastZxidSeen, bytes };
     } finally {
+      await reader.settle();
       await file.close();
     }
   }

@@ -51,7 +51,7 @@ export class SnapshotLoader {
   }
 
   /** Leaves a new tree, unless the load has finished. */
-  [Symbol.dispose](): void {
+  close(): void {
     if (!this.#tree.isWhole) this.#tree.reset();
   }
 

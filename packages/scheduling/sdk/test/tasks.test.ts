@@ -196,13 +196,14 @@ test("queues.get() and status() wait for the primary's counts to include the lat
   await client.setData(layout.counts, await encode(71));
   expect(await report).toMatchObject({ waiting: 71 });
   await reeve.submit('work', null, { queue: 'big' });
-  using reads = jest.spyOn(Client.prototype, 'multiRead');
+  const reads = jest.spyOn(Client.prototype, 'multiRead');
   const status = reeve.status();
   const countPolls = () =>
     reads.mock.calls.filter(([parts]) => parts.length === 1 && parts[0]?.path === layout.counts).length;
   await eventually(() => countPolls() >= 8, { what: 'it waits longer than the command does' });
   await client.setData(layout.counts, await encode(72));
   expect(await status).toMatchObject({ counts: 'exact', tasks: { waiting: 72 } });
+  reads.mockRestore();
 });
 
 test('cancel() reaches a task that is submitted during the call', async () => {

@@ -12,7 +12,7 @@ const TASKS_MAX = 500;
 /** A page can have 200 causes, so their dry runs take turns. */
 let queue = Promise.resolve();
 
-interface RetryOffer {
+export interface RetryOffer {
   /** The tasks that a retry takes. */
   readonly offered: number;
   /** The tasks that a rerun, a newer task or the retry of a parent has replaced. They stay failed. */

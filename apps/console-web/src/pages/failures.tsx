@@ -1,8 +1,7 @@
 import type { Failures, HandlerSummary } from '@reeve/console/answers';
-import { DialogButton } from '../components/buttons/guarded-button.tsx';
+import { RetryOfferButton } from '../components/buttons/retry-offer-button.tsx';
 import { Chart } from '../components/charts/chart.tsx';
 import { Checkbox } from '../components/controls.tsx';
-import { ChangeDialog } from '../components/dialogs/change-dialog.tsx';
 import { Pending } from '../components/layout/pending.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { PausedHandlers, PauseHandlerButton } from '../components/panels/paused-handlers.tsx';
@@ -136,8 +135,7 @@ function CauseLine({ cause, retryable, range, since, until, paused }: CauseProps
   };
   const failed = { state: FINAL_FAILURES, ...group, finishedSince: range };
   const retrying = { state: ['waiting', 'running'], ...group };
-  const { offered, replaced, skipped } = useRetryOffer(failed, retryable);
-  const dialog = <ChangeDialog do="retry" filter={failed} />;
+  const offer = useRetryOffer(failed, retryable);
   return (
     <li>
       <p class="amount">
@@ -147,7 +145,7 @@ function CauseLine({ cause, retryable, range, since, until, paused }: CauseProps
         {again > 0 && (
           <span>{tasks === 0 ? 'retrying' : <a href={tasksHref(retrying)}>{numberText(again)} retrying</a>}</span>
         )}
-        {replaced > 0 && <span>{replaced} already retried</span>}
+        {offer.replaced > 0 && <span>{offer.replaced} already retried</span>}
         {archived > 0 && <span>{numberText(archived)} archived</span>}
       </p>
       <div class="summary">
@@ -173,22 +171,7 @@ function CauseLine({ cause, retryable, range, since, until, paused }: CauseProps
         <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
           View latest
         </a>
-        {offered > 0 && (
-          <DialogButton
-            queues="any"
-            look="primary"
-            data-key="r"
-            label={`Retry ${numberText(offered)}: ${work}, ${error.message}`}
-            dialog={dialog}
-          >
-            Retry <Count of={offered} />…
-          </DialogButton>
-        )}
-        {offered === 0 && skipped > 0 && (
-          <DialogButton queues="any" label={`Review retry: ${work}, ${error.message}`} dialog={dialog}>
-            Review retry…
-          </DialogButton>
-        )}
+        <RetryOfferButton filter={failed} offer={offer} subject={`${work}, ${error.message}`} />
         {handler !== undefined && <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} />}
       </div>
     </li>

@@ -1,10 +1,9 @@
 import type { Overview, Problem, QueueSummary, TaskGroups } from '@reeve/console/answers';
-import { DialogButton } from '../components/buttons/guarded-button.tsx';
 import { PageButton } from '../components/buttons/page-button.tsx';
 import { PauseButton } from '../components/buttons/queue-buttons.tsx';
+import { RetryOfferButton } from '../components/buttons/retry-offer-button.tsx';
 import { ChartsSection, useRange, useStatistics } from '../components/charts/statistics.tsx';
 import { Button } from '../components/controls.tsx';
-import { ChangeDialog } from '../components/dialogs/change-dialog.tsx';
 import { Section } from '../components/layout/section.tsx';
 import { Completeness } from '../components/panels/completeness.tsx';
 import { QUEUE_COLUMNS } from '../components/tables/queue-table.tsx';
@@ -20,6 +19,7 @@ import { listQueues, narrowToOperable } from '../data/operable.ts';
 import { findLimit, may } from '../data/session.ts';
 import { persistentStore, useStore } from '../data/store.ts';
 import { useQuery } from '../data/use-query.ts';
+import { useRetryOffer } from '../data/use-retry-offer.ts';
 
 const QUEUES_SHOWN = 20;
 
@@ -130,18 +130,8 @@ function RetryButton({ filter, tasks: all, message }: RetryProps) {
   const read = useQuery<TaskGroups>(isLimited ? path : undefined);
   const groups = read.is === 'ready' ? read.data.groups : [];
   const tasks = isLimited ? groups.reduce((sum, group) => sum + group.tasks, 0) : all;
-  if (isLimited && tasks === 0) return null;
-  return (
-    <DialogButton
-      look="primary"
-      queues={listQueues(filter)}
-      label={`Retry ${numberText(tasks)}: ${message}`}
-      data-key="r"
-      dialog={<ChangeDialog do="retry" filter={filter} />}
-    >
-      Retry <Count of={tasks} />…
-    </DialogButton>
-  );
+  const offer = useRetryOffer(filter, tasks);
+  return <RetryOfferButton filter={filter} offer={offer} subject={message} />;
 }
 
 /** Derives a page's name from its path: /machines is "Machines". */

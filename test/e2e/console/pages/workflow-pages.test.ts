@@ -62,13 +62,18 @@ const open = (path: string, options: BrowserContextOptions = {}) =>
     await page.context().close();
   });
 
-  test('a bulk retry asks what to do with a workflow whose clean-up has run', async () => {
-    const page = await open('/failures');
+  test.each(['/', '/failures'])('%s offers no retry of a step, which only its workflow can repeat', async (path) => {
+    const page = await open(path);
     await page
       .getByRole('button', { name: /^Review retry/ })
       .first()
       .waitFor();
-    await page.goto(new URL('/tasks?state=failed', it.link).href);
+    await expectCount(page.getByRole('button', { name: /^Retry \d/ }), 0);
+    await page.context().close();
+  });
+
+  test('a bulk retry asks what to do with a workflow whose clean-up has run', async () => {
+    const page = await open('/tasks?state=failed');
     await page.getByRole('button', { name: 'Retry all…' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Retry 0 tasks?').waitFor();

@@ -123,7 +123,8 @@ describe('formatOverview()', () => {
     const estimated = formatOverview({ ...overview, counts: 'estimated', areReasonsSampled: true }, output, now);
     expect(estimated).toMatch(/oldest waiting ~\d/);
     expect(estimated).toMatch(/^default +~[\d,]+ +\d+$/m);
-    expect(formatOverview(overview, output, now)).not.toContain('~');
+    expect(estimated).toContain('small ones can be missing');
+    expect(formatOverview(overview, output, now)).not.toMatch(/~|sample/);
   });
 
   test('is short for an empty cluster', () => {

@@ -15,6 +15,7 @@ import type { Status } from './read-status.ts';
 const WATCH_PAUSE_MS = 1_000;
 /** Maximum number of waiting reasons or outboxes to print. */
 const LINES_MAX = 10;
+const SAMPLED_QUEUES = 'The queues come from a sample, so small ones can be missing.';
 
 interface RawStatus {
   readonly watch?: true;
@@ -97,7 +98,8 @@ export function formatOverview(overview: Status, output: Pick<Output, 'colors' |
   const queues = overview.queues.length === 0 ? [] : [renderTable(listQueueColumns(overview), overview.queues, output)];
   const { namespaces = [] } = overview;
   const leads = namespaces.length === 0 ? [] : [renderTable(leadColumns, namespaces, output)];
-  return [details, ...queues, ...leads].join('\n\n');
+  const caveat = overview.counts === 'estimated' && overview.areReasonsSampled ? [colors.dim(SAMPLED_QUEUES)] : [];
+  return [details, ...queues, ...caveat, ...leads].join('\n\n');
 }
 
 const leadColumns: readonly Column<NamespaceLead>[] = [

@@ -66,11 +66,11 @@ def hoard(_: Any, context: Context) -> int:
 
 
 @handler
-def unfit(what: str, context: Context) -> int:
-    """Produces a value that the API rejects."""
+def unfit(what: str, context: Context) -> Any:
+    """Produces a value that cannot be stored."""
     if what == "state":
-        context.save(2**60 + 1)
-    return 2**60 + 1
+        context.save(object())
+    return object()
 
 
 @handler

@@ -31,7 +31,10 @@ const FUNCTIONS = `destroy() {
 }
 start_load() { (set -a; . cluster/submitter.env; exec node load.mjs produce acknowledged) & producer=$!; }
 stop_load() { kill $producer && wait $producer; }
-await_load() { local from=$(wc -l < acknowledged); until [ $(wc -l < acknowledged) -gt $((from + 3)) ]; do sleep 0.2; done; }`;
+await_load() {
+  local from=$(wc -l < acknowledged)
+  until [ $(wc -l < acknowledged) -gt $((from + 3)) ]; do kill -0 $producer || return; sleep 0.2; done
+}`;
 
 /** Deploys the fleet "ledger" for `start_load`. Its handler `digest` hashes a large payload. */
 export const DEPLOY_LEDGER = `mkdir ledger saved

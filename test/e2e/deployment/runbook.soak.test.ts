@@ -27,7 +27,7 @@ const firstFailure = procedures.findIndex(({ title }) => title === 'Replace a ma
 const SEPARATE_UNITS = `a=10.0.0.1 b=10.0.0.2 c=10.0.0.3
 npm install ~/reeve-2.0.0.tgz
 npx reeve init cluster --hosts $a,$b,$c
-sed -i 's/^REEVE_HISTORY_OPTIONS="/&--blobs disk /' cluster/*/history.env
+sed -i 's/--host /--blobs disk &/' cluster/*/history.env
 rm -r cluster/prometheus_config cluster/10.*/{reeve.yaml,reeve.service,serve.env,metrics.token,*.auth}
 for host in $a $b $c; do
   echo 'REEVE_AGENT_OPTIONS="--label zone=a"' >> cluster/$host/agent.env

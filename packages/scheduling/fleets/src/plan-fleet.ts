@@ -286,6 +286,7 @@ class PlanStep {
     if (isSwitchedOff(this.#latest.spec)) return undefined;
     if (this.#hosts.agents.size === 0)
       return 'no agent is running; start one with "reeve agent", or in the file of "reeve serve"';
+    if (this.#hosts.drained.isSupersetOf(this.#hosts.agents)) return 'every host is drained; run "reeve hosts resume"';
     const { memoryMb, resources } = this.#latest.spec;
     const offering = resources === undefined ? '' : ` and offers ${formatResources(resources)}`;
     if (this.#hosts.capacities.length === 0) return `no undrained host has the required labels${offering}`;

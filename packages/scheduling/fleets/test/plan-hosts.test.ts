@@ -52,6 +52,14 @@ describe('planHosts()', () => {
     expect(cluster.workers('healthy')).toHaveLength(4);
   });
 
+  test('names the drain, not the labels, when every host is drained', () => {
+    const cluster = new FakeCluster(hosts);
+    for (const host of hosts) cluster.drained.add(host);
+    cluster.apply('f', fleetSpec({ count: 2 }));
+    cluster.settle();
+    expect(cluster.stateOf('f').problem).toContain('reeve hosts resume');
+  });
+
   test('stops workers on a drained host only after their replacements are healthy', () => {
     const cluster = running(2);
     cluster.drained.add('h1').add('h2');

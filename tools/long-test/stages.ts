@@ -36,6 +36,9 @@ export const SETUP: Stage = {
 
 const jest = (...args: readonly string[]): readonly string[] => ['npm', 'run', '-s', 'jest', '--', ...args];
 
+/** For tests that keep a core busy. With more of them at once, their clusters starve and miss deadlines. */
+const ONE_FILE_PER_CORE = '--maxWorkers=100%';
+
 /** Returns the stages in the order in which they run. Those with real processes fail most often, so they come first. */
 export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
   const simulate = (simulator: string, count = runs, first = seed): readonly string[] => [
@@ -60,14 +63,14 @@ export function listStages({ seed, runs }: StageOptions): readonly Stage[] {
     {
       name: 'third-party',
       description: "Other projects' clients and test suites, on Reeve and on Apache ZooKeeper",
-      commands: [jest('--selectProjects', 'third-party')],
+      commands: [jest(ONE_FILE_PER_CORE, '--selectProjects', 'third-party')],
       needs: [checkDebian, checkPackages],
       someTestsNeed: [checkPrograms, checkRoot],
     },
     {
       name: 'soak',
       description: 'Fuzzing, chaos and operating procedures with real processes',
-      commands: [jest('--selectProjects', 'soak')],
+      commands: [jest(ONE_FILE_PER_CORE, '--selectProjects', 'soak')],
       needs: [checkPackages],
       someTestsNeed: [checkPrograms, checkRoot],
     },

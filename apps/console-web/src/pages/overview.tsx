@@ -106,7 +106,9 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
             View details
           </a>
         )}
-        {retry && filter && <RetryButton filter={filter as Filter} tasks={tasks} message={message} />}
+        {retry && filter && may('operate', listQueues(filter as Filter)) && (
+          <RetryButton filter={filter as Filter} tasks={tasks} message={message} />
+        )}
         {canDismiss(problem) && (
           <Button class="quiet" onClick={dismiss} aria-label={`Dismiss: ${message}`}>
             Dismiss
@@ -125,7 +127,7 @@ interface RetryProps {
 
 /** Counts only the tasks that the user may retry. */
 function RetryButton({ filter, tasks: all, message }: RetryProps) {
-  const isLimited = findLimit('operate') !== undefined && may('operate', listQueues(filter));
+  const isLimited = findLimit('operate') !== undefined;
   const path = `/tasks/groups?by=queue&${toQuery(narrowToOperable(filter))}`;
   const read = useQuery<TaskGroups>(isLimited ? path : undefined);
   const groups = read.is === 'ready' ? read.data.groups : [];

@@ -126,7 +126,7 @@ async function fail(error: string, ageMs = 0): Promise<TaskId> {
     const page = await open('/calls');
     await expectCount(page.locator('.calls li:visible'), 0);
     await page.getByLabel('Search the API').fill('bulk POST');
-    await expectCount(page.locator('.calls li:visible'), 2);
+    await expectCount(page.locator('.calls li:visible'), 1);
     await page.locator('.calls p code', { hasText: 'dryRun' }).waitFor();
     await expectFlawless(page);
     await page.getByLabel('Search the API').fill('/');

@@ -184,6 +184,7 @@ test('the port with the API alone serves no pages, sign-in or administration, ev
   const more = ['GET /ID/stream', 'POST /ID/cancel', 'POST /ID/retry', 'POST /ID/signals/approve', 'POST /ID/tokens'];
   const takenForIds = ['GET /groups', 'GET /counts', 'GET /previews'];
   const expected = [...tasks, ...more, ...takenForIds].map((route) => route.replace(' ', ' /api/v1/tasks'));
+  expected.push('POST /api/v1/emits');
   expect(served.filter((route) => !route.includes('/workers')).sort()).toEqual(expected.sort());
   expect((await send(stage.console.key, 'GET /api/v1/tasks/groups')).text).toContain('invalid_task');
   expect((await send(stage.console.key, 'GET /api/v1/tokens')).status).toBe(404);

@@ -52,4 +52,6 @@ test('with TLS, releases, worker logs and task logs travel over it, also into a 
   expect(await run('tasks', 'logs', taskId, '--follow')).toContain('first line');
   expect(await run('fleet', 'logs', 'talk')).toContain('started');
   expect(JSON.parse(await run('backup', '--to', join(directory, 'backups'), '--json'))).toMatchObject({ releases: 1 });
+  // Its workers would outlive the agents.
+  await run('fleet', 'delete', 'talk');
 }, 220_000);

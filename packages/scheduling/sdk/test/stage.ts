@@ -32,7 +32,7 @@ export class Stage {
       ...settings,
     });
     const coordinator = await createServer(config);
-    const client = await openClient({ servers: `127.0.0.1:${coordinator.port}` });
+    const client = await openClient({ servers: `127.0.0.1:${coordinator.port}`, sessionTimeoutMs: 40_000 });
     const layout = new Layout();
     await initialise(client, layout);
     const stage = new Stage(coordinator, client, layout);

@@ -33,7 +33,7 @@ def to_module_name(path: Path) -> str:
 
 def test_the_modules_have_no_import_cycle() -> None:
     paths = {to_module_name(path): path for path in PACKAGE.rglob("*.py")}
-    graph = graphlib.TopologicalSorter[str]()
+    graph: graphlib.TopologicalSorter[str] = graphlib.TopologicalSorter()
     for importer, path in paths.items():
         for module, name in list_imports(ast.parse(path.read_bytes()), to_module_name(path.parent)):
             graph.add(importer, f"{module}.{name}" if f"{module}.{name}" in paths else module)

@@ -40,6 +40,12 @@ const piece = fc.oneof(
 const value = fc.array(piece, { minLength: 1, maxLength: 4 }).map((pieces) => Buffer.concat(pieces));
 
 describe('Dictionary', () => {
+  test('does not take the room behind its samples for zeros', () => {
+    const dictionary = new Dictionary();
+    dictionary.learn(toRange(Buffer.alloc(1)));
+    expect(dictionary.pack(toRange(Buffer.alloc(10)), toRange(Buffer.alloc(100)))).toBe(12);
+  });
+
   test('unpacks what it has packed, also after it has learned more', async () => {
     await fc.assert(
       fc.property(fc.array(fc.tuple(value, fc.boolean()), { maxLength: 20 }), (values) => {

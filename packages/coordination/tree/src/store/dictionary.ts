@@ -85,7 +85,8 @@ export class Dictionary {
   /** Returns the offset of a sample's bytes that equal the four at `at`, or -1. */
   #find(view: DataView, at: number): number {
     const offset = this.#index[hashAt(view, at)] as number;
-    return offset < this.#length && this.#samples.getInt32(offset, true) === view.getInt32(at, true) ? offset : -1;
+    if (offset + MATCH_BYTES_MIN > this.#length) return -1;
+    return this.#samples.getInt32(offset, true) === view.getInt32(at, true) ? offset : -1;
   }
 
   #measureMatch(offset: number, view: DataView, at: number, end: number): number {

@@ -15,6 +15,8 @@ class Cluster {
   /** The worker of each assigned task, oldest assignment first. */
   readonly running = new Map<TaskId, string>();
   readonly started: TaskId[] = [];
+  /** The fairness keys whose tasks the current primary has started. */
+  readonly servedKeys = new Set<unknown>();
   now = 0;
   #submitted = 0;
 
@@ -38,6 +40,8 @@ class Cluster {
         this.tree.assign(taskId, workerId);
         this.running.set(taskId, workerId);
         this.started.push(taskId);
+        const key = this.tree.specs.get(taskId)?.fairnessKey;
+        if (key !== undefined) this.servedKeys.add(key);
       }
       return taskIds;
     });
@@ -66,6 +70,7 @@ class Cluster {
   }
 
   failOver(): void {
+    this.servedKeys.clear();
     const loads = [...this.tree.state.workerLoads];
     const state = this.tree.takeOver(this.now);
     for (const { worker, record } of loads) state.workers.learn(worker, record);
@@ -390,9 +395,13 @@ function listAllowed(cluster: Cluster, waiting: ReadonlySet<TaskId>): readonly T
   const heldInQueue = (taskId: TaskId) => [...cluster.running.keys()].filter((other) => isAlike(other, taskId)).length;
   const wasPassed = (taskId: TaskId) => (cluster.started.findLast((other) => isAlike(other, taskId)) ?? '') > taskId;
   const oldest = urgent.filter((taskId) => urgent.find((other) => isAlike(other, taskId)) === taskId);
+  const tied = least(oldest, held);
+  // Tenants that have had no turn under this primary go by age, so only the first of them competes for each queue.
+  const isFirst = (taskId: TaskId) => tied.find((other) => specOf(other).queue === specOf(taskId).queue) === taskId;
+  const competes = (taskId: TaskId) => isFirst(taskId) || cluster.servedKeys.has(keyOf(taskId));
   const holdsMore = (taskId: TaskId) =>
-    oldest.some((other) => keyOf(other) === keyOf(taskId) && heldInQueue(other) < heldInQueue(taskId));
-  return least(oldest, held).filter((taskId) => wasPassed(taskId) || !holdsMore(taskId));
+    tied.some((other) => keyOf(other) === keyOf(taskId) && competes(other) && heldInQueue(other) < heldInQueue(taskId));
+  return tied.filter((taskId) => wasPassed(taskId) || !holdsMore(taskId));
 }
 
 test('each assignment agrees with a reference model, through cancellations and failovers', async () => {

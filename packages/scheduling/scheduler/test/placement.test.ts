@@ -405,9 +405,11 @@ describe('plan() with random tasks and workers', () => {
         const given = new Set(Object.values(tree.plan(NOW)).flat());
         for (const [id, spec] of tree.specs) {
           if (given.has(id) || spec.notBefore > NOW || tree.cluster.task(id)?.phase !== 'waiting') continue;
-          for (const load of tree.state.workerLoads) {
-            if (offersTo(load.record, spec)) expect(load.room(spec.repeat === 'once' ? 'never' : 'allowed')).toBe(0);
-          }
+          const loads = [...tree.state.workerLoads].filter(({ record }) => offersTo(record, spec));
+          // A queue that shares its workers with another prefetches only up to its share.
+          const shared = scene.workers.flatMap(({ queues }) => (queues.includes(spec.queue) ? queues : []));
+          const hasRival = [...tree.specs.values()].some(({ queue }) => queue !== spec.queue && shared.includes(queue));
+          for (const load of loads) expect(load.room(spec.repeat === 'once' || hasRival ? 'never' : 'allowed')).toBe(0);
           const worse = [...given].filter((other) => sameNeed(spec, tree.specs.get(other) as TaskSpec));
           for (const other of worse)
             expect((tree.specs.get(other) as TaskSpec).priority).toBeGreaterThanOrEqual(spec.priority);

@@ -93,12 +93,12 @@ function hasSkippedWork(subject: Subject, evidence: Evidence): boolean {
     );
 }
 
-/** After its final error, a handler waits for its other branches. One of those may still defer the task, or retry an undo. */
+/** After its final error, a handler waits for its other branches. One of those may have deferred the task, or may retry an undo. */
 function hasUnfinishedBranch({ executions, end }: Pass): boolean {
   return executions.some(
     (one) =>
-      positionOf(one.end) > positionOf(end) &&
-      (one.outcome === 'deferred' || (one.undoes !== undefined && hasFailed(one))),
+      one.outcome === 'deferred' ||
+      (positionOf(one.end) > positionOf(end) && one.undoes !== undefined && hasFailed(one)),
   );
 }
 

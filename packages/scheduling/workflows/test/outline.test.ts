@@ -170,3 +170,20 @@ describe('summarizeSteps() of an archived run', () => {
     expect(states({ status: succeeded, children }, own)).toBe('condition succeeded');
   });
 });
+
+test.each([
+  ['only its failed item was undone', [], 'failed'],
+  ['its other item was undone too, which runs again', ['refund[0]'], 'open'],
+])('summarizeSteps() shows a retried fan-out with an allowed failure if %s', (_, undoneLater, expected) => {
+  const task = { handler: 'work' };
+  const own = { card: { task, each: [0, 1], allowFailure: true }, refund: { task, undoes: 'card' } };
+  const link = (key: string) => ({ kind: 'child', key, taskId: key as TaskId, run: 0 }) as const;
+  const record = new FamilyRecord({ run: 1 }, [
+    ...['card[0]', 'card[1]', 'refund[1]'].map(link),
+    { kind: 'end', step: 'card', run: 0, state: 'failed', isAllowed: true },
+    ...undoneLater.map(link),
+    { kind: 'kept', step: 'card', run: 1 },
+  ]);
+  const [card] = summarizeSteps({ workflow: { steps: own }, record, status: undefined, children: [] });
+  expect(card?.state).toBe(expected);
+});

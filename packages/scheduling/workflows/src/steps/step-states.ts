@@ -40,7 +40,11 @@ export function findStepStates(workflow: Workflow, record: FamilyRecord): Readon
     const before = dependencies.get(name) ?? [];
     const isReached = before.every((other) => states.get(other)?.end !== undefined);
     const staysFailed = last?.state === 'failed' && links.keepsFailures(name);
-    const tasks = latest.filter((link) => staysFailed || readSubmitRun(link) >= links.sinceUndo(link.key));
+    // A failure that the workflow passes is undone before the step ends, and stays. What it undoes later runs again.
+    const beforeEnd = new Set(staysFailed ? record.entries.slice(0, record.entries.indexOf(last)) : []);
+    const tasks = latest.filter(
+      (link) => beforeEnd.has(links.findUndo(link) ?? link) || readSubmitRun(link) >= links.sinceUndo(link.key),
+    );
     // A recorded skip is stale once a dependency has another outcome. For example, a skipped fallback is needed if its
     // step has since run again and failed.
     const isOutdated = (other: StepName) =>

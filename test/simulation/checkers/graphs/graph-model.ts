@@ -222,9 +222,11 @@ export class GraphModel {
     return Math.max(0, ...owners.map(startOf).filter((start) => start < position));
   }
 
-  /** The position of the latest undo of a step or item that an earlier run has begun. */
+  /** The position of the latest undo of a step or item that an earlier run has begun, or submitted for this run to resume. */
   #findUndo(frame: Frame, { name }: GraphNode, item: string): number {
-    const starts = this.listRuns(frame, toUndoName(name), item).filter(hasBegun).map(startOf);
+    const undos = this.listRuns(frame, toUndoName(name), item);
+    const isResumed = (at: number) => undos[at + 1]?.isRetry === true && hasBegun(undos[at + 1] as Run);
+    const starts = undos.filter((undo, at) => hasBegun(undo) || isResumed(at)).map(startOf);
     return Math.max(0, ...starts.filter((start) => start < this.#findOwnerStart(frame)));
   }
 

@@ -407,7 +407,7 @@ describe('plan() with random tasks and workers', () => {
           if (given.has(id) || spec.notBefore > NOW || tree.cluster.task(id)?.phase !== 'waiting') continue;
           const loads = [...tree.state.workerLoads].filter(({ record }) => offersTo(record, spec));
           // A queue that shares its workers with another prefetches only up to its share.
-          const shared = scene.workers.flatMap(({ queues }) => (queues.includes(spec.queue) ? queues : []));
+          const shared = scene.workers.flatMap(({ queues = [] }) => (queues.includes(spec.queue) ? queues : []));
           const hasRival = [...tree.specs.values()].some(({ queue }) => queue !== spec.queue && shared.includes(queue));
           for (const load of loads) expect(load.room(spec.repeat === 'once' || hasRival ? 'never' : 'allowed')).toBe(0);
           const worse = [...given].filter((other) => sameNeed(spec, tree.specs.get(other) as TaskSpec));

@@ -10,7 +10,7 @@ import { QUEUE_COLUMNS } from '../components/tables/queue-table.tsx';
 import { type Column, Rows } from '../components/tables/rows.tsx';
 import { countText, numberText, rateText } from '../components/text/format.ts';
 import { Icon } from '../components/text/icon.tsx';
-import { Copyable, Count, Empty, Loading, Time } from '../components/text/text.tsx';
+import { Copyable, Empty, Loading, Time } from '../components/text/text.tsx';
 import { Explanation } from '../components/text/text-with-tasks.tsx';
 import { type Filter, tasksHref, toQuery } from '../data/address.ts';
 import { canDismiss, type DismissedProblems, isDismissed, withoutResolved } from '../data/dismissed-problems.ts';

@@ -40,7 +40,8 @@ export function findStepStates(workflow: Workflow, record: FamilyRecord): Readon
     const before = dependencies.get(name) ?? [];
     const isReached = before.every((other) => states.get(other)?.end !== undefined);
     const staysFailed = last?.state === 'failed' && links.keepsFailures(name);
-    // A failure that the workflow passes is undone before the step ends, and stays. What it undoes later runs again.
+    // A task with an allowed failure is undone before its step ends, and a retry leaves it failed. A task that was
+    // undone after the step's end runs again.
     const beforeEnd = new Set(staysFailed ? record.entries.slice(0, record.entries.indexOf(last)) : []);
     const tasks = latest.filter(
       (link) => beforeEnd.has(links.findUndo(link) ?? link) || readSubmitRun(link) >= links.sinceUndo(link.key),

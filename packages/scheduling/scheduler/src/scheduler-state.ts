@@ -396,6 +396,11 @@ export class SchedulerState implements ClusterStateListener {
     view.pending?.retryWritten();
   }
 
+  /** A repair that has read the earlier request is refused, and need not wait for a sweep. */
+  cancelWritten(view: TaskView): void {
+    this.#repairs.mark(view);
+  }
+
   signalSent(view: TaskView, name: string): void {
     this.#dropPreloaded(view);
     this.#waiting.suspended.signalSent(view, name);

@@ -98,6 +98,18 @@ describe('repairs', () => {
     expect(drainRepairs(tree)).toEqual(['end_waiting a']);
   });
 
+  test('a waiting task whose cancellation is forced during its repair is finished without a sweep', () => {
+    const tree = new FakeTree();
+    tree.submit(a);
+    tree.read();
+    tree.created(tree.layout.cancel(a));
+    const refused = tree.state.takeRepairs(1);
+    tree.cluster.apply({ type: 'data_changed', path: tree.layout.cancel(a) });
+    expect(drainRepairs(tree)).toEqual([]);
+    for (const repair of refused) tree.state.done(repair);
+    expect(drainRepairs(tree)).toEqual(['end_waiting a']);
+  });
+
   test('a task is not cancelled while its assignment write is in flight', () => {
     const tree = new FakeTree();
     tree.worker('w');

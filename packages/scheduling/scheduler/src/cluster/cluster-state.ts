@@ -39,6 +39,8 @@ export interface ClusterStateListener {
   specWritten?(view: TaskView): void;
   /** A task's retry record was written. */
   retryWritten(view: TaskView): void;
+  /** A task's cancellation request was rewritten. */
+  cancelWritten?(view: TaskView): void;
   /** A task's spec, retry record or signals may have changed while events were missed. No term spans such a gap. */
   writesMissed?(view: TaskView): void;
   /** A task was sent a signal. */
@@ -383,6 +385,10 @@ export class ClusterState {
     if (location.kind === 'retry') {
       const view = this.task(location.taskId);
       if (view?.retried === true) this.listener.retryWritten(view);
+    }
+    if (location.kind === 'cancel') {
+      const view = this.task(location.taskId);
+      if (view !== undefined) this.listener.cancelWritten?.(view);
     }
   }
 

@@ -204,6 +204,10 @@ function* checkCleanUp(subject: Subject, evidence: Evidence): Generator<Finding>
   // No worker can know of a branch that awaits a plain timer when the handler and all its calls have ended.
   const overMs = Math.max(timeOf(last?.end), ...(last?.calls.map(({ end }) => end?.atMs ?? 0) ?? []));
   const known = last?.calls.filter(({ start }) => start.atMs <= overMs);
+  // The undo of a failed step runs before the handler sees the failure. If it fails too, the run ends there.
+  const stopsAt = ({ name, end }: Pass['calls'][number]) =>
+    end === undefined && status?.error?.message.includes(`the undo of step "${name}" did not complete`);
+  if (known?.some(stopsAt)) return;
   const open = known?.filter(
     ({ kind, name, end, isCleanUp, instruction }) =>
       kind === 'step' && end === undefined && (isCleanUp || instruction.args.shielded) && !isRecorded(name, isCleanUp),

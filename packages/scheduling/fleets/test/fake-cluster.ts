@@ -66,7 +66,6 @@ export class FakeCluster {
   readonly drained = new Set<string>();
   /** Workers with an at-most-once task. They do not exit while they are in this set. */
   readonly once = new Set<string>();
-  /** Hosts with an agent of version 1.2. */
   /** By release: the attempts of each of its workers, their handlers, and the result of its check. */
   readonly attempts = new Map<string, AttemptSummary>();
   readonly handlers = new Map<string, readonly string[]>();

@@ -14,7 +14,7 @@ const CONTINUES = 'The rollout continues. Check its progress with "reeve fleet l
 /** Covers a failover or the restart of an agent, during which no deadline of the fleet runs. */
 const STALL_MARGIN_MS = 5 * 60_000;
 
-/** A line about a rollout. Only its last line has an exit code. */
+/** A line of output about a rollout. An exit code means that the command stops following it. */
 interface Report {
   readonly text: string;
   readonly exitCode?: ExitCode;
@@ -51,7 +51,7 @@ export async function followRollout(
   return exitCode;
 }
 
-/** A rollout has stalled if nothing has changed in the time in which it would drain a worker and fail on two hosts. */
+/** Reports a stall if nothing has changed for as long as one drain and a failed start on two hosts can take. */
 function reportProgress(fleet: Fleet, hosts: readonly HostReport[], last?: Report & { readonly at: number }): Report {
   const text = progressText(fleet, hosts);
   const { drainMs, roll } = latestRevision(fleet.record).spec;

@@ -396,7 +396,7 @@ export class SchedulerState implements ClusterStateListener {
     view.pending?.retryWritten();
   }
 
-  /** A repair that has read the earlier request is refused, and need not wait for a sweep. */
+  /** A repair that has read the old request will fail its version check, so queue another one now. */
   cancelWritten(view: TaskView): void {
     this.#repairs.mark(view);
   }

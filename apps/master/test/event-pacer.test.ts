@@ -27,7 +27,7 @@ test('EventPacer paces frequent events until a task waits for the primary', () =
   receive(2_000, 1, () => pacer.noteUrgent());
   receive(200, 1);
   expect(intervals).toEqual([4, 0]);
-  pacer.noteGranted(8);
+  pacer.noteCalm(8);
   receive(100, 1);
   expect(intervals).toEqual([4, 0, 4]);
 });

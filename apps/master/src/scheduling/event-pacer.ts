@@ -5,9 +5,9 @@ const PACE_MS = 4;
 /** Pacing begins when this many events arrive within `BURST_MS`. */
 const BURST_EVENTS = 32;
 const BURST_MS = 50;
-/** After a task has waited for the primary, pacing stays off for `URGENT_MS`, or until `GRANTED_TASKS_MIN` tasks have used a grant. */
+/** After a task has waited for the primary, pacing stays off for `URGENT_MS`, or until `CALM_TASKS_MIN` tasks have not. */
 const URGENT_MS = 500;
-const GRANTED_TASKS_MIN = 8;
+const CALM_TASKS_MIN = 8;
 
 type Client = Pick<Coordination, 'paceEvents' | 'isServerGuarded' | 'onSession'>;
 
@@ -22,7 +22,7 @@ export class EventPacer {
   #isPaced = false;
   #events = 0;
   #burstSince = 0;
-  #granted = 0;
+  #calmTasks = 0;
   #urgentAt = Number.NEGATIVE_INFINITY;
 
   /** The namespaces of a session share its connection, and so its pacer. */
@@ -41,7 +41,7 @@ export class EventPacer {
     this.#events += 1;
     if (this.#events < BURST_EVENTS) return;
     const now = performance.now();
-    const isCalm = now - this.#urgentAt > URGENT_MS || this.#granted >= GRANTED_TASKS_MIN;
+    const isCalm = now - this.#urgentAt > URGENT_MS || this.#calmTasks >= CALM_TASKS_MIN;
     const isDue = isCalm && now - this.#burstSince <= BURST_MS;
     this.#events = 0;
     this.#burstSince = now;
@@ -49,15 +49,15 @@ export class EventPacer {
     if (isDue && !this.#isPaced && this.#client.isServerGuarded) this.#pace(PACE_MS);
   }
 
-  /** Counts tasks that their submits have assigned. */
-  noteGranted(count: number): void {
-    this.#granted += count;
+  /** Counts tasks that pacing would not have delayed: their submits assigned them, or they lingered in a stream. */
+  noteCalm(count: number): void {
+    this.#calmTasks += count;
   }
 
   /** A task or step has waited for the primary, so the next one may wait for its next event. */
   noteUrgent(): void {
     this.#urgentAt = performance.now();
-    this.#granted = 0;
+    this.#calmTasks = 0;
     if (this.#isPaced) this.#pace(0);
   }
 

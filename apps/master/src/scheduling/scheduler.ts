@@ -320,7 +320,7 @@ export class Scheduler {
     while (this.#grantedReads < READS_IN_FLIGHT) {
       const tasks = this.#state.granted.takeUnread(TASKS_PER_READ);
       if (tasks.length === 0) return;
-      this.#pacer.noteGranted(tasks.length);
+      this.#pacer.noteCalm(tasks.length);
       const cached = this.#specs.getRecords(tasks.map(({ task }) => task));
       if (cached === undefined) this.#readGranted(tasks).catch((error: unknown) => this.#fail(error));
       else for (const [at, task] of tasks.entries()) this.#state.granted.learn(task, cached[at]?.spec);
@@ -370,7 +370,8 @@ export class Scheduler {
       const { decisions } = this.#state.plan(this.#limits, now);
       if (decisions.length === 0) return;
       // The tasks of a stream linger anyway, unless they compete for slots.
-      if (!this.#linger.isStream || this.#state.statistics.counts.served > 0) this.#pacer.noteUrgent();
+      if (this.#linger.isStream && this.#state.statistics.counts.served === 0) this.#pacer.noteCalm(decisions.length);
+      else this.#pacer.noteUrgent();
       this.#linger.assigned(now);
       if (this.#isStopped) return;
       this.#assigns += 1;

@@ -35,9 +35,8 @@ export type Difference =
  */
 export type Standing = 'trusted' | 'copied' | 'disputed';
 
-/** Limits on the writers that are kept for the next turn. */
-const KEPT_REPLY_BYTES_MAX = 64 * 1024;
-const KEPT_WRITERS_MAX = 1024;
+/** The total size of the writers that are kept for the next turn. Growing one again allocates twice its size. */
+const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * The effects of one turn's steps. The server performs them once per event loop turn, in field order:
@@ -78,6 +77,7 @@ export class Outbox {
 
   /** Empty writers, whose buffers have already grown to the usual size. */
   readonly #writers: Writer[] = [];
+  #keptBytes = 0;
 
   /** The entries to append to the storage. */
   get entries(): Entry[] {
@@ -88,7 +88,9 @@ export class Outbox {
   writer(connection: ConnectionId): Writer {
     const known = this.replies.get(connection);
     if (known !== undefined) return known;
-    const writer = this.#writers.pop() ?? new Writer();
+    const kept = this.#writers.pop();
+    this.#keptBytes -= kept?.capacity ?? 0;
+    const writer = kept ?? new Writer();
     this.replies.set(connection, writer);
     return writer;
   }
@@ -113,8 +115,9 @@ export class Outbox {
   }
 
   #keep(writer: Writer): void {
-    if (writer.capacity > KEPT_REPLY_BYTES_MAX || this.#writers.length >= KEPT_WRITERS_MAX) return;
     writer.clear();
+    if (this.#keptBytes + writer.capacity > KEPT_BYTES_MAX) return;
+    this.#keptBytes += writer.capacity;
     this.#writers.push(writer);
   }
 }

@@ -198,12 +198,11 @@ export class Znode implements ZnodeView {
 
   /** Like `writeChildNames`, for the children whose data or list of children has changed at or after a zxid, except the known ones. */
   writeChangedChildNames(writer: Writer, sinceZxid: number, known?: KnownChildren): void {
-    const { base, extensions } = this.#store;
-    const extension = this.#extension();
-    const isUnchanged = extension === 0 || extensions.double(extension, EXTENSION.childChangeZxid) < sinceZxid;
-    if (isUnchanged && known === undefined) return writer.int(0);
+    const { base } = this.#store;
+    // Each known child has to be marked, however old it is.
+    const first = this.#store.skipUnchangedChildren(this.id, known === undefined ? sinceZxid : 0);
     const changed: ZnodeId[] = [];
-    for (let id = this.#getWord(EXTENSION.firstChild); id !== 0; id = base.int(id, BASE.next)) {
+    for (let id = first; id !== 0; id = base.int(id, BASE.next)) {
       const child = new Znode(this.#store, id);
       if (known?.mark(computeFingerprint(this.#store.nameView(id), child.mzxid))) continue;
       if (child.mzxid >= sinceZxid || child.pzxid >= sinceZxid) changed.push(id);

@@ -28,6 +28,34 @@ function load(slices: Iterable<Buffer>): Tree {
   return tree;
 }
 
+const changingTree = fc.record({
+  before: happenings(30),
+  during: happenings(30),
+  pace: fc.array(fc.nat({ max: 4 }), { maxLength: 60 }),
+});
+
+/** Takes a snapshot while `pace` writes happen after each slice, and replays the log over it. */
+function restoreChangingTree({ before, during, pace }: { before: Step[]; during: Step[]; pace: number[] }) {
+  const bench = new Workbench();
+  for (const what of before) play(bench, what);
+  const snapshot = takeSnapshot(bench.tree, 1);
+  const rest = [...during];
+  const slices: Buffer[] = [];
+  for (const slice of snapshot.slices) {
+    slices.push(Buffer.from(slice));
+    for (const what of rest.splice(0, pace[slices.length] ?? 0)) play(bench, what);
+  }
+  const { lastZxidSeen } = snapshot;
+  expect(lastZxidSeen()).toBe(bench.tree.lastZxid);
+  for (const what of rest) play(bench, what);
+  const restored = load(slices);
+  replay(
+    restored,
+    bench.log.filter(({ zxid }) => zxid > snapshot.zxid),
+  );
+  return { bench, restored };
+}
+
 describe('snapshot', () => {
   test('of an idle tree contains all of it', async () => {
     await fc.assert(
@@ -54,31 +82,10 @@ describe('snapshot', () => {
 
   test('of a changing tree matches that tree after the log is replayed', async () => {
     await fc.assert(
-      fc.property(
-        happenings(30),
-        happenings(30),
-        fc.array(fc.nat({ max: 4 }), { maxLength: 60 }),
-        (before, during, pace) => {
-          const bench = new Workbench();
-          for (const what of before) play(bench, what);
-          const snapshot = takeSnapshot(bench.tree, 1);
-          const rest = [...during];
-          const slices: Buffer[] = [];
-          for (const slice of snapshot.slices) {
-            slices.push(Buffer.from(slice));
-            for (const what of rest.splice(0, pace[slices.length] ?? 0)) play(bench, what);
-          }
-          const { lastZxidSeen } = snapshot;
-          expect(lastZxidSeen()).toBe(bench.tree.lastZxid);
-          for (const what of rest) play(bench, what);
-          const restored = load(slices);
-          replay(
-            restored,
-            bench.log.filter(({ zxid }) => zxid > snapshot.zxid),
-          );
-          expect(contents(restored)).toEqual(contents(bench.tree));
-        },
-      ),
+      fc.property(changingTree, (run) => {
+        const { bench, restored } = restoreChangingTree(run);
+        expect(contents(restored)).toEqual(contents(bench.tree));
+      }),
       { numRuns: 300 },
     );
   });
@@ -90,11 +97,10 @@ describe('snapshot', () => {
       return vector(ustring).decode(new Reader().reset(writer.take()));
     };
     await fc.assert(
-      fc.property(happenings(40), fc.nat({ max: 40 }), (history, age) => {
-        const bench = new Workbench();
-        for (const what of history) play(bench, what);
+      fc.property(changingTree, fc.nat({ max: 20 }), (run, age) => {
+        const { bench, restored } = restoreChangingTree(run);
         const since = bench.log.at(-1 - age)?.zxid ?? 0;
-        for (const tree of [bench.tree, load(takeSnapshot(bench.tree).slices)]) {
+        for (const tree of [bench.tree, restored]) {
           for (const parent of tree.znodes()) {
             const changed = tree
               .znodes()
@@ -104,6 +110,7 @@ describe('snapshot', () => {
           }
         }
       }),
+      { numRuns: 300 },
     );
   });
 

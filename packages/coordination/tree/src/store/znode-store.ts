@@ -47,7 +47,7 @@ export const EXTENSION = {
   list: 11,
   /** The footprint of all descendants. */
   descendantBytes: 6,
-  /** No child has a later `mzxid` or `pzxid`. */
+  /** No child has a later `mzxid` or `pzxid`, unless that is still its `czxid`. */
   childChangeZxid: 7,
   words: 16,
 } as const;
@@ -242,6 +242,21 @@ export class ZnodeStore {
     for (let at = this.extensions.int(own, EXTENSION.firstChild); at !== 0; at = this.base.int(at, BASE.next)) yield at;
   }
 
+  /** Returns the child before which none was created or changed at or after a zxid, or 0 if that holds for all. */
+  skipUnchangedChildren(id: ZnodeId, sinceZxid: number): ZnodeId {
+    const { base, extensions } = this;
+    const own = this.extension(id);
+    const first = own === 0 ? 0 : extensions.int(own, EXTENSION.firstChild);
+    if (first === 0 || extensions.double(own, EXTENSION.childChangeZxid) >= sinceZxid) return first;
+    // New children are at the end of the list.
+    let oldest: ZnodeId = 0;
+    for (let at = base.int(first, BASE.previous); oldest !== first; at = base.int(at, BASE.previous)) {
+      if (base.double(at, BASE.czxid) < sinceZxid) break;
+      oldest = at;
+    }
+    return oldest;
+  }
+
   /** Returns the child with this name, or 0. */
   child(parent: ZnodeId, name: NameRange): ZnodeId {
     const { base } = this;
@@ -295,14 +310,11 @@ export class ZnodeStore {
 
   /** Call it after a znode's `mzxid` or `pzxid` has changed. */
   noteChange(id: ZnodeId): void {
-    const { base, extensions } = this;
+    const { extensions } = this;
     const parent = this.parent(id);
-    if (parent === 0) return;
     const own = this.extension(id);
-    const zxid =
-      own === 0
-        ? base.double(id, BASE.czxid)
-        : Math.max(extensions.double(own, EXTENSION.mzxid), extensions.double(own, EXTENSION.pzxid));
+    if (parent === 0 || own === 0) return;
+    const zxid = Math.max(extensions.double(own, EXTENSION.mzxid), extensions.double(own, EXTENSION.pzxid));
     const above = this.extension(parent);
     if (zxid > extensions.double(above, EXTENSION.childChangeZxid))
       extensions.setDouble(above, EXTENSION.childChangeZxid, zxid);

@@ -77,7 +77,7 @@ export class FencedWriter {
       const row = this.#expected.get(effect);
       this.#expected.delete(effect);
       // A row that joins a finished task creates the notification for its webhook.
-      if (row === undefined && !isAudit && decodeSpec(part.data ?? null).queue === NOTICE_QUEUE) continue;
+      if (row === undefined && !isAudit && decodeSpec(Buffer.from(part.data ?? [])).queue === NOTICE_QUEUE) continue;
       if (row === undefined) this.#break('A failed submit has continued to write');
       else {
         const joined = isSignalSubmit && taskId !== toTaskId(row.id) ? taskId : undefined;

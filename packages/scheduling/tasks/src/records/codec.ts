@@ -131,7 +131,7 @@ function isDefaultPolicy({ attemptsMax, backoffMs, backoffMaxMs }: RetryPolicy):
 }
 
 /** Decodes a spec. Like all decoders here, it throws a `RecordError`. */
-export function decodeSpec(data: Uint8Array | null): TaskSpec {
+export function decodeSpec(data: Buffer | null): TaskSpec {
   return toSpec(open('spec', data));
 }
 
@@ -158,7 +158,7 @@ export type SpecChange =
   | Required<Pick<TaskSpec, 'handlerOnce'>>;
 
 /** Applies a change to an encoded spec, preserving its version and fields from later releases. */
-export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
+export function changedSpec(data: Buffer | null, change: SpecChange): Buffer {
   const { moved, ...raw } = open('spec', data);
   const name = findExplicitOption(change);
   const explicit = name && { explicit: [...new Set([...(Array.isArray(raw.explicit) ? raw.explicit : []), name])] };
@@ -175,7 +175,7 @@ function findExplicitOption(change: SpecChange): string | undefined {
  * Removes the result from an encoded status, or the payload or arguments from an encoded spec. The definition of a workflow
  * and references to blobs stay. Returns undefined for any other data.
  */
-export function dropValues(data: Uint8Array): Buffer | undefined {
+export function dropValues(data: Buffer): Buffer | undefined {
   try {
     const raw = open('spec', data) as Raw & { readonly v: number };
     if ('outcome' in raw) return toBytes({ ...raw, result: undefined });
@@ -228,7 +228,7 @@ export interface CarriedTask extends Pick<Stat, 'czxid' | 'ctime' | 'version'> {
 }
 
 /** Returns undefined unless the assignment embeds its spec. */
-export function decodeCarriedTask(data: Uint8Array | null): CarriedTask | undefined {
+export function decodeCarriedTask(data: Buffer | null): CarriedTask | undefined {
   const raw = open('assignment', data);
   const task = raw.task as Unchecked<CarriedTask> | undefined;
   if (typeof task !== 'object' || task === null || typeof task.spec !== 'object' || task.spec === null) return;
@@ -237,7 +237,7 @@ export function decodeCarriedTask(data: Uint8Array | null): CarriedTask | undefi
   return { czxid, ctime, version, spec: toSpec(spec as Raw), assignment: toAssignment(raw) };
 }
 
-export function decodeAssignment(data: Uint8Array | null): Assignment {
+export function decodeAssignment(data: Buffer | null): Assignment {
   return toAssignment(open('assignment', data));
 }
 
@@ -249,12 +249,12 @@ export function encodeStatus(status: TaskStatus): Buffer {
   return toRecordLines(withVersion(status, status.resultBlob), VALUE_PATHS.status);
 }
 
-export function decodeStatus(data: Uint8Array | null): TaskStatus {
+export function decodeStatus(data: Buffer | null): TaskStatus {
   return validate('status', open('status', data));
 }
 
 /** Removes the backoff from an encoded retry record, preserving fields from later releases. */
-export function dueRetry(data: Uint8Array | null): Buffer {
+export function dueRetry(data: Buffer | null): Buffer {
   const { v: _, ...raw } = open('retry', data);
   return encode({ ...raw, notBefore: 0 });
 }
@@ -263,7 +263,7 @@ export function encodeWorker(record: WorkerRecord): Buffer {
   return toBytes({ v: PROTOCOL, ...record });
 }
 
-export function decodeWorker(data: Uint8Array | null): WorkerRecord {
+export function decodeWorker(data: Buffer | null): WorkerRecord {
   return validate('worker', openProcess('worker', data));
 }
 
@@ -271,7 +271,7 @@ export function encodeUnique(record: UniqueRecord): Buffer {
   return encode(record);
 }
 
-export function decodeUnique(data: Uint8Array | null): UniqueRecord {
+export function decodeUnique(data: Buffer | null): UniqueRecord {
   const raw = open('unique', data);
   // A stored key may have the end of its throttle only by the submitters' clocks.
   if (raw.storedUntil === undefined && raw.takenUntil !== undefined) raw.storedUntil = raw.takenUntil;
@@ -282,7 +282,7 @@ export function encodePrimary(record: PrimaryRecord): Buffer {
   return toBytes({ v: PROTOCOL, ...record });
 }
 
-export function decodePrimary(data: Uint8Array | null): PrimaryRecord {
+export function decodePrimary(data: Buffer | null): PrimaryRecord {
   return validate('primary', openProcess('primary', data));
 }
 
@@ -299,7 +299,7 @@ export function encodeRecord<Name extends PlainName>(name: Name, record: Records
   return encode(record, BLOB_FINDERS[name]?.(record));
 }
 
-const DECODERS: { readonly [Name in RecordName]?: (data: Uint8Array | null) => Records[Name] } = {
+const DECODERS: { readonly [Name in RecordName]?: (data: Buffer | null) => Records[Name] } = {
   spec: decodeSpec,
   assignment: decodeAssignment,
   worker: decodeWorker,
@@ -308,7 +308,7 @@ const DECODERS: { readonly [Name in RecordName]?: (data: Uint8Array | null) => R
 };
 
 /** Decodes a record of any kind. */
-export function decodeRecord<Name extends RecordName>(name: Name, data: Uint8Array | null): Records[Name] {
+export function decodeRecord<Name extends RecordName>(name: Name, data: Buffer | null): Records[Name] {
   return DECODERS[name]?.(data) ?? validate(name, open(name, data));
 }
 
@@ -328,7 +328,7 @@ function toBytes<T extends { readonly v: number }>(record: T): Buffer {
 type Raw = Record<string, unknown>;
 
 /** Parses a record and checks its version. */
-function open(record: RecordName, data: Uint8Array | null): Raw {
+function open(record: RecordName, data: Buffer | null): Raw {
   const raw = parse(record, data);
   const version = raw.v;
   const versionMax = VERSIONS_MAX[record] ?? PAYLOAD_VERSION;
@@ -344,15 +344,15 @@ function open(record: RecordName, data: Uint8Array | null): Raw {
 }
 
 /** The version of a process's record is its protocol number. */
-function openProcess(record: 'worker' | 'primary', data: Uint8Array | null): Raw {
+function openProcess(record: 'worker' | 'primary', data: Buffer | null): Raw {
   const raw = parse(record, data);
   if (raw.v === PROTOCOL) return raw;
   throw new RecordError({ code: 'protocol_mismatch', record, issue: describeOtherProtocol(raw.v) });
 }
 
-function parse(record: RecordName, data: Uint8Array | null): Raw {
+function parse(record: RecordName, data: Buffer | null): Raw {
   if (data === null) throw invalid(record, 'it has no data');
-  const text = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('utf8');
+  const text = data.toString();
   if (isNestedDeeper(text, LEVELS_READ_MAX)) throw invalid(record, `it has more than ${LEVELS_READ_MAX} levels`);
   try {
     const raw: unknown = JSON.parse(text);

@@ -46,8 +46,8 @@ function runs(unique: Omit<UniqueKey, 'key' | 'hash'>, tries: readonly Try[]): r
   return begun;
 }
 
-function dataOf(part: TransactionPart | undefined): Uint8Array | null {
-  return part !== undefined && 'data' in part ? (part.data ?? null) : null;
+function dataOf(part: TransactionPart | undefined): Buffer | null {
+  return part !== undefined && 'data' in part && part.data ? Buffer.from(part.data) : null;
 }
 
 describe('deduplicated tasks', () => {
@@ -80,7 +80,7 @@ describe('the predecessor of a debounced task', () => {
   const held = { taskId: holder, while: 'waiting', version: 1, marks: [] } as const;
   const findRecorded = (found: FoundKey | undefined, retry: { isRetried?: true } = {}) => {
     const [write] = buildClaimParts(layout, { taskId: idOf(3), spec, found, ...retry });
-    return decodeUnique(write !== undefined && 'data' in write ? (write.data ?? null) : null).after;
+    return decodeUnique(dataOf(write)).after;
   };
 
   test.each<[string, FoundKey | undefined, string]>([

@@ -5,7 +5,7 @@ const PACE_MS = 4;
 /** Pacing begins when this many events arrive within `BURST_MS`. */
 const BURST_EVENTS = 32;
 const BURST_MS = 50;
-/** After a task has waited for the primary, pacing stays off for `URGENT_MS`, or until `CALM_TASKS_MIN` tasks have not. */
+/** After a task has waited for the primary, pacing stays off for `URGENT_MS`, or until `noteCalm` has counted `CALM_TASKS_MIN` tasks. */
 const URGENT_MS = 500;
 const CALM_TASKS_MIN = 8;
 

@@ -242,7 +242,7 @@ export class ZnodeStore {
     for (let at = this.extensions.int(own, EXTENSION.firstChild); at !== 0; at = this.base.int(at, BASE.next)) yield at;
   }
 
-  /** Returns the child before which none was created or changed at or after a zxid, or 0 if that holds for all. */
+  /** Returns the first child that may have been created or changed at or after a zxid, or 0 if none has. */
   skipUnchangedChildren(id: ZnodeId, sinceZxid: number): ZnodeId {
     const { base, extensions } = this;
     const own = this.extension(id);
